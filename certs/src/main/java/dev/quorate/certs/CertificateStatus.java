@@ -72,6 +72,19 @@ public sealed interface CertificateStatus {
         return List.copyOf(all);
     }
 
+    /// Returns the status of a client certificate that Quorate uses but did not issue, or empty if
+    /// it is unreadable.
+    static Optional<Usable> ofExternal(Path file, Instant now) throws IOException {
+        try {
+            var certificate = PemFile.certificates(file).getFirst();
+            return Optional.of(
+                    usable(Kind.CLIENT, ClusterPki.OWN_CLIENT, certificate, certificate, now));
+        } catch (OperatorException _) {
+            // The failed connection reports the problem.
+            return Optional.empty();
+        }
+    }
+
     /// Returns the earliest expiry of the cluster's certificates, or empty if none can be read.
     /// Does not read keys.
     static Optional<Instant> earliestExpiry(ClusterPki pki) throws IOException {
@@ -104,20 +117,28 @@ public sealed interface CertificateStatus {
             Kind kind, String owner, KeyPairDirectory files, X509Certificate authority, Instant now)
             throws IOException {
         try {
-            var certificate = files.read().certificate();
-            var end = certificate.getNotAfter().toInstant();
-            return new Usable(
-                    kind,
-                    owner,
-                    SerialNumbers.of(certificate),
-                    certificate.getNotBefore().toInstant(),
-                    end,
-                    alternativeNames(certificate),
-                    Duration.between(now, end),
-                    RenewalPolicy.evaluate(certificate, authority, now));
+            return usable(kind, owner, files.read().certificate(), authority, now);
         } catch (OperatorException e) {
             return new Unusable(kind, owner, e.problem(), e.remedy());
         }
+    }
+
+    private static Usable usable(
+            Kind kind,
+            String owner,
+            X509Certificate certificate,
+            X509Certificate authority,
+            Instant now) {
+        var end = certificate.getNotAfter().toInstant();
+        return new Usable(
+                kind,
+                owner,
+                SerialNumbers.of(certificate),
+                certificate.getNotBefore().toInstant(),
+                end,
+                alternativeNames(certificate),
+                Duration.between(now, end),
+                RenewalPolicy.evaluate(certificate, authority, now));
     }
 
     /// Returns the subject alternative names of a certificate.

@@ -78,6 +78,17 @@ public final class ClusterPki {
         return complete(directory, leafValidity, now);
     }
 
+    /// Creates the signing key if it is missing. An external cluster needs nothing else here.
+    public static ClusterPki createSigner(Path directory) throws IOException {
+        var signerFile = signerFile(directory);
+        if (Files.exists(signerFile)) {
+            SigningKey.load(signerFile);
+        } else {
+            SigningKey.create().save(signerFile);
+        }
+        return open(directory);
+    }
+
     /// Checks that [#createFrom] can use the CAs.
     ///
     /// @throws OperatorException if they are unusable
@@ -132,8 +143,28 @@ public final class ClusterPki {
     /// @throws OperatorException if the name is not a valid file name, or the CA has expired
     public KeyPairDirectory issueClient(String client, Duration validity, Instant now)
             throws IOException {
+        return issueClient(client, user(client), validity, now);
+    }
+
+    /// Returns `root` if that is the common name of the client's current certificate, so that
+    /// renewal keeps its etcd user.
+    private String user(String client) throws IOException {
+        try {
+            var subject =
+                    PemFile.certificates(client(client).certificateFile())
+                            .getFirst()
+                            .getSubjectX500Principal();
+            return List.of(subject.getName().split(",")).contains("CN=root") ? "root" : client;
+        } catch (OperatorException missing) {
+            return client;
+        }
+    }
+
+    /// Issues a client certificate for an etcd user whose name differs from the client's.
+    public KeyPairDirectory issueClient(String client, String user, Duration validity, Instant now)
+            throws IOException {
         var files = client(client);
-        files.write(clientCa().issue(new CertificateRequest(client, List.of(), validity), now));
+        files.write(clientCa().issue(new CertificateRequest(user, List.of(), validity), now));
         return files;
     }
 
@@ -251,13 +282,7 @@ public final class ClusterPki {
 
     private static ClusterPki complete(Path directory, Duration leafValidity, Instant now)
             throws IOException {
-        var signerFile = signerFile(directory);
-        if (Files.exists(signerFile)) {
-            SigningKey.load(signerFile);
-        } else {
-            SigningKey.create().save(signerFile);
-        }
-        var pki = open(directory);
+        var pki = createSigner(directory);
         if (!pki.client(OWN_CLIENT).exists()) {
             pki.issueClient(OWN_CLIENT, leafValidity, now);
         }

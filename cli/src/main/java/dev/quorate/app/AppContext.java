@@ -107,12 +107,35 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
                                 + String.join(", ", names),
                 "Nothing was changed.",
                 names.isEmpty()
-                        ? "quorate cluster create NAME --local 3"
+                        ? "quorate cluster adopt NAME --discover  # back up the etcd on this"
+                                + " machine\n"
+                                + "quorate cluster create NAME --local 3  # or create a cluster"
                         : "add -c NAME to the command, for example -c " + names.getFirst());
+    }
+
+    /// Opens a cluster whose members or certificates a command is about to read or change.
+    ///
+    /// @throws OperatorException [Failure#REFUSED] if the cluster is external
+    public Cluster openManaged(@Nullable String named) throws IOException {
+        var cluster = open(named);
+        if (cluster.isExternal()) {
+            try (cluster) {
+                cluster.requireManaged();
+            }
+        }
+        return cluster;
     }
 
     /// Throws if the cluster was destroyed and therefore has no members, health or plan.
     public static void requireNotDestroyed(Cluster cluster) throws IOException {
+        if (cluster.record().state() == State.DESTROYED && cluster.isExternal()) {
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.CLUSTER_DESTROYED,
+                    "cluster %s was forgotten".formatted(cluster.name()),
+                    "Its backups were not changed.",
+                    "quorate backup list -c " + cluster.name());
+        }
         if (cluster.record().state() == State.DESTROYED) {
             throw new OperatorException(
                     Failure.NOT_FOUND,

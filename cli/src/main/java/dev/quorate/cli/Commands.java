@@ -27,11 +27,13 @@ import dev.quorate.cli.certs.CertsCommand;
 import dev.quorate.cli.certs.CertsIssueCommand;
 import dev.quorate.cli.certs.CertsRenewCommand;
 import dev.quorate.cli.certs.CertsStatusCommand;
+import dev.quorate.cli.cluster.ClusterAdoptCommand;
 import dev.quorate.cli.cluster.ClusterApplyCommand;
 import dev.quorate.cli.cluster.ClusterCommand;
 import dev.quorate.cli.cluster.ClusterCreateCommand;
 import dev.quorate.cli.cluster.ClusterDestroyCommand;
 import dev.quorate.cli.cluster.ClusterEnvCommand;
+import dev.quorate.cli.cluster.ClusterForgetCommand;
 import dev.quorate.cli.cluster.ClusterHistoryCommand;
 import dev.quorate.cli.cluster.ClusterListCommand;
 import dev.quorate.cli.cluster.ClusterPauseCommand;
@@ -172,6 +174,8 @@ final class Commands {
                 "cluster",
                 ClusterCommand::new,
                 new Verb("create", ClusterCreateCommand::new),
+                new Verb("adopt", ClusterAdoptCommand::new),
+                new Verb("forget", ClusterForgetCommand::new),
                 new Verb("list", ClusterListCommand::new),
                 new Verb("status", ClusterStatusCommand::new),
                 new Verb("env", ClusterEnvCommand::new),

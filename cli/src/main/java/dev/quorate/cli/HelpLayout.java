@@ -43,6 +43,8 @@ final class HelpLayout {
     /// Headings for options that several classes declare. These take precedence over [#BY_CLASS].
     private static final Map<String, String> BY_NAME =
             Map.of(
+                    "--recipient",
+                    "Encryption and signatures",
                     "--deleted-before",
                     "Restore target",
                     "--from-file",
@@ -93,6 +95,7 @@ final class HelpLayout {
                     "quorate cluster",
                             List.of(
                                     new Group("Inspect", "status list history env"),
+                                    new Group("Existing clusters", "adopt forget"),
                                     new Group(
                                             "Create and change",
                                             "create plan apply scale leader destroy"),
@@ -121,6 +124,7 @@ final class HelpLayout {
                     "cluster resume",
                     "cluster leader move",
                     "cluster destroy",
+                    "cluster forget",
                     "member add",
                     "member remove",
                     "member replace",

@@ -4,11 +4,13 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
@@ -71,6 +73,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
             throws IOException, InterruptedException {
         try (var lock = cluster.lock(Role.OPERATION, command, user)) {
             requireSameRestore(cluster);
+            keepAccess(cluster, plan.point().chain().base().manifest(), clock);
             var placements = ClusterRegistry.placements(cluster.spec());
             var scratch = ScratchDirectory.at(cluster.state().scratch());
             // Once one member has its data, all others must get the same.
@@ -144,6 +147,21 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
             } finally {
                 Files.deleteIfExists(file);
             }
+        }
+    }
+
+    /// Lets Quorate connect as `root` if the backup has authentication enabled. That user always
+    /// exists (`server/auth/store.go`, AuthEnable), but the backup of an external cluster has no
+    /// user for Quorate.
+    public static void keepAccess(Cluster cluster, Manifest base, InstantSource clock)
+            throws IOException {
+        if (base.auth().enabled()) {
+            cluster.pki()
+                    .issueClient(
+                            ClusterPki.OWN_CLIENT,
+                            "root",
+                            cluster.spec().tls().leafValidity(),
+                            clock.instant());
         }
     }
 

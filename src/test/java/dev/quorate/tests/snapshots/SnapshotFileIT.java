@@ -299,7 +299,7 @@ class SnapshotFileIT {
     @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {OLD, NEW})
-    void resumesARestoreAfterQuorateIsGivenAccess(String version) throws Exception {
+    void restoresAFileWithAuthenticationEnabled(String version) throws Exception {
         var file = packed("gzip", files(version).withAuth());
         String[] restore = {
             "restore",
@@ -316,17 +316,10 @@ class SnapshotFileIT {
         };
         var root = "root:" + SnapshotFiles.PASSWORD;
 
-        quorate.run(restore).expectRefusal(6, "user add quorate --no-password");
-        packed("gzip", files(version).saved());
-        quorate.run(restore).expectRefusal(6, "unfinished restore");
+        quorate.succeed(restore);
 
         var cluster = quorate.cluster("copy", version);
         var endpoint = cluster.endpoints().getFirst();
-        cluster.etcdctl(endpoint, "--user", root, "user", "add", "quorate", "--no-password");
-        cluster.etcdctl(endpoint, "--user", root, "user", "grant-role", "quorate", "root");
-        packed("gzip", files(version).withAuth());
-        quorate.succeed(restore);
-
         assertThat(cluster.etcdctl(endpoint, "--user", root, "get", "/app/1")).contains(VALUE);
     }
 

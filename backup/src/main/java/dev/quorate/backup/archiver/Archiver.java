@@ -10,6 +10,7 @@ import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
+import dev.quorate.backup.archiver.WatchOutcome.Unconfirmed;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.ChainKey;
@@ -77,6 +78,9 @@ public final class Archiver {
     /// The maximum lag in revisions, or 0 until it is determined. A busy cluster advances while a
     /// snapshot is uploaded, so another snapshot would not reduce the initial lag.
     private long behindMax;
+
+    /// Whether the current chain has been connected before.
+    private boolean reconnecting;
 
     public Archiver(ArchiverSetup setup) {
         this.setup = setup;
@@ -206,6 +210,7 @@ public final class Archiver {
     /// Archives one chain until it cannot be continued.
     private WatchOutcome archive(ChainStart start) throws IOException, InterruptedException {
         rolledBack.clear();
+        reconnecting = false;
         diverged = start.diverged();
         behindMax = start.begins() ? 0 : setup.settings().catchUpRevisionsMax();
         var encryption = setup.chains().of(start.position().lineage());
@@ -223,7 +228,15 @@ public final class Archiver {
                             this::stopping,
                             start.earliest());
             while (true) {
-                var ended = followAny(active, consumer, start.beforeLast(), encryption.key());
+                WatchOutcome ended;
+                try {
+                    ended = followAny(active, consumer, start.beforeLast(), encryption.key());
+                } catch (OperatorException replaced) {
+                    // If another cluster has taken over the endpoints, the received changes cannot
+                    // be fetched again.
+                    consumer.flush();
+                    throw replaced;
+                }
                 consumer.flush();
                 if (!(ended instanceof SpoolFull)) {
                     return ended;
@@ -294,7 +307,7 @@ public final class Archiver {
                 rolledBack.add(endpoint);
                 yield rolledBack.size() < Math.min(ROLLBACK_CONFIRMATIONS, members);
             }
-            case Stopped _, Compacted _, TooFarBehind _, SpoolFull _ -> false;
+            case Stopped _, Compacted _, TooFarBehind _, Unconfirmed _, SpoolFull _ -> false;
         };
     }
 
@@ -345,11 +358,15 @@ public final class Archiver {
             if (diverged.contains(endpoint)) {
                 return new RolledBack("its data differs from the newest snapshot");
             }
+            if (reconnecting && beforeLast.isEmpty() && setup.sources().external()) {
+                return new Unconfirmed(last);
+            }
             // A compaction at the last revision may have removed some of its events, so it cannot
             // be compared.
             var checks = beforeLast.isPresent() && changes.readable(endpoint, last - 1, timeout);
             try (var stream = changes.watch(endpoint, checks ? last : last + 1, WATCH_TIMEOUT)) {
                 progress.connected(endpoint);
+                reconnecting = true;
                 var received = progress.receivedRevision();
                 var ended =
                         consumer.follow(

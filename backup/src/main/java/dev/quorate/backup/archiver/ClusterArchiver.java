@@ -15,7 +15,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
-import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
 
@@ -27,7 +27,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 
-/// Creates and owns an [Archiver] and its watch client for a managed cluster.
+/// Creates and owns an [Archiver] and its watch client for a cluster.
 public final class ClusterArchiver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterArchiver.class);
     private static final Duration OBSERVE_DEADLINE = Duration.ofSeconds(5);
@@ -69,14 +69,14 @@ public final class ClusterArchiver implements AutoCloseable {
                 LineageId.of(view.membership().orElseThrow().clusterId(), record.incarnation());
         var repository = BackupRepository.open(context.store(), cluster.name());
         var key = cluster.pki().signer();
-        var changes = new GrpcWatchClient(Cluster.tls(cluster.pki()));
+        var changes = new GrpcWatchClient(cluster.credentials());
         var setup =
                 new ArchiverSetup(
                         record.uid(),
                         lineage,
                         changes,
                         cluster.etcd(),
-                        () -> sources(cluster),
+                        new Members(cluster),
                         reason -> base(cluster, repository, context, reason),
                         repository,
                         ChangeLog.of(context.store(), cluster),
@@ -90,11 +90,18 @@ public final class ClusterArchiver implements AutoCloseable {
         return new ClusterArchiver(changes, new Archiver(setup));
     }
 
-    private static List<Endpoint> sources(Cluster cluster)
-            throws IOException, InterruptedException {
-        return SourceSelector.order(cluster.observe(OBSERVE_DEADLINE), cluster.name()).stream()
-                .map(member -> Observer.endpoint(member.host().orElseThrow().spec()))
-                .toList();
+    private record Members(Cluster cluster) implements WatchSources {
+        @Override
+        public List<Endpoint> inOrder() throws IOException, InterruptedException {
+            return SourceSelector.order(cluster.observe(OBSERVE_DEADLINE), cluster.name()).stream()
+                    .map(MemberView::endpoint)
+                    .toList();
+        }
+
+        @Override
+        public boolean external() {
+            return cluster.isExternal();
+        }
     }
 
     private static BaseSnapshots.Base base(
@@ -109,7 +116,7 @@ public final class ClusterArchiver implements AutoCloseable {
                             context.toolVersion(),
                             context.clock(),
                             TransferListener.none());
-            var captured = capture.run(lock, context.storeAddress());
+            var captured = capture.run(lock, context.storeAddress(), true);
             for (var warning : captured.warnings()) {
                 LOG.atWarn().addKeyValue("cluster", cluster.name()).log("{}: {}", what, warning);
             }

@@ -150,7 +150,11 @@ final class ClusterSampler {
     private void sample(LineageId lineage) throws IOException, InterruptedException {
         long revision = progress.receivedRevision();
         var samples = new ArrayList<HashKvSample>();
-        for (var endpoint : sampled(sources.inOrder(), etcd, settings.timeout())) {
+        var members = sources.inOrder();
+        if (!sources.allowsHashKv(members)) {
+            return;
+        }
+        for (var endpoint : sampled(members, etcd, settings.timeout())) {
             try {
                 var sample = etcd.hash(endpoint, revision, HASH_TIMEOUT);
                 progress.compacted(sample.compactRevision());

@@ -9,13 +9,11 @@ import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
+import dev.quorate.backup.archiver.WatchOutcome.Unconfirmed;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
-import dev.quorate.backup.catalog.LineageManifest;
-import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.LogPosition;
@@ -161,6 +159,7 @@ final class ResumePointResolver {
                             "the members' watches skipped revisions %d to %d"
                                     .formatted(expected, found - 1));
             case RolledBack _ -> restart(successor(last), 0, "");
+            case Unconfirmed _ -> restart(lineage(), 0, "");
             case Stopped _, Lost _, SpoolFull _ ->
                     throw new IllegalStateException("the chain can still be continued: " + ended);
         };
@@ -176,32 +175,11 @@ final class ResumePointResolver {
 
     private LineageId openSuccessor(LineageId closed, long last)
             throws IOException, InterruptedException {
-        var token =
-                setup.repository()
-                        .lineages(setup.key().verifyingKey())
-                        .manifest(closed)
-                        .map(LineageManifest::token)
-                        .orElse(closed.text());
         setup.gate().pass();
-        setup.repository()
-                .openLineage(
-                        new LineageManifest(
-                                Lineages.successor(closed),
-                                token,
-                                closed.clusterId(),
-                                Optional.of(
-                                        new LineageOrigin(
-                                                setup.repository().cluster(),
-                                                closed,
-                                                Math.max(1, last))),
-                                setup.clock().instant()),
-                        setup.key());
+        var next =
+                setup.repository()
+                        .openSuccessor(closed, last, setup.key(), setup.clock().instant());
         progress.forked();
-        var next = lineage();
-        if (next.equals(closed)) {
-            throw new IOException(
-                    "the backup store does not yet list the successor of lineage " + closed);
-        }
         return next;
     }
 
@@ -249,9 +227,16 @@ final class ResumePointResolver {
                         : setup.bases().take("starting a new chain");
         lastBaseRevision = relation == Relation.CONTINUED ? 0 : base.revision();
         if (!base.lineage().equals(lineage)) {
-            throw new IOException(
-                    "the snapshot belongs to lineage %s, but the archive to %s"
-                            .formatted(base.lineage(), lineage));
+            setup.requireSameCluster(
+                    Long.parseUnsignedLong(base.lineage().clusterId(), 16), lineage);
+            if (!base.lineage().equals(lineage())) {
+                throw new IOException(
+                        "the snapshot belongs to lineage %s, but the archive to %s"
+                                .formatted(base.lineage(), lineage));
+            }
+            // The snapshot revealed a different history and opened a new lineage, which has no gap.
+            progress.forked();
+            return startAt(base, Set.of());
         }
         // A snapshot in between does not cover all missing revisions.
         long archived = last > 0 ? last : recovery.lastWithheldRevision(lineage);
@@ -261,15 +246,20 @@ final class ResumePointResolver {
                         ? pending.get().kept()
                         : archived > 0 ? archived : newest.map(Manifest::revision).orElse(0L);
         recordGap(lineage, lastRestorable, base, reason.isEmpty() ? NOT_ARCHIVED : reason);
+        return startAt(base, relation == Relation.CONTINUED ? diverged : Set.of());
+    }
+
+    private ChainStart startAt(Base base, Set<Endpoint> diverged) throws IOException {
         pendingSnapshot.clear();
         progress.pendingBase(OptionalLong.empty());
         return new ChainStart(
-                LogPosition.start(lineage, base.revision(), setup.chains().of(lineage).key()),
+                LogPosition.start(
+                        base.lineage(), base.revision(), setup.chains().of(base.lineage()).key()),
                 Optional.empty(),
                 base.revision(),
                 base.takenAt(),
                 true,
-                relation == Relation.CONTINUED ? diverged : Set.of());
+                diverged);
     }
 
     /// Starts the chain immediately and takes its base snapshot in the background. This is needed
@@ -381,7 +371,8 @@ final class ResumePointResolver {
                 setup.requireSameCluster(store.clusterId(), base.lineage());
                 long now = store.revision();
                 if (now >= base.revision()) {
-                    if (now - base.revision() > setup.settings().catchUpRevisionsMax()
+                    if (!setup.sources().allowsHashKv(members)
+                            || now - base.revision() > setup.settings().catchUpRevisionsMax()
                             || !setup.watchClient().readable(endpoint, base.revision(), timeout)) {
                         return Relation.UNKNOWN;
                     }

@@ -20,6 +20,10 @@ sealed interface WatchOutcome {
     /// The cluster's history differs from the archive.
     record RolledBack(String how) implements WatchOutcome {}
 
+    /// The connection was lost before anything was archived, so no revision can show that the
+    /// cluster is still the one in the base snapshot.
+    record Unconfirmed(long revision) implements WatchOutcome {}
+
     /// The spool reached its size limit because uploads are not keeping up.
     record SpoolFull() implements WatchOutcome {}
 }

@@ -10,4 +10,18 @@ import java.util.List;
 public interface WatchSources {
     /// Returns the healthy members, followers first. The list may be empty.
     List<Endpoint> inOrder() throws IOException, InterruptedException;
+
+    /// Returns whether the cluster is external, so that it can be replaced without Quorate's
+    /// knowledge.
+    default boolean external() {
+        return false;
+    }
+
+    /// Returns whether HashKV may be requested outside a snapshot. It stalls writes on the member,
+    /// and the only member of an external cluster serves all of its clients.
+    ///
+    /// @param members the result of [#inOrder]
+    default boolean allowsHashKv(List<Endpoint> members) {
+        return !external() || members.size() > 1;
+    }
 }

@@ -83,7 +83,7 @@ public final class DataLossHeuristics {
         return view.alarms().getOrDefault("CORRUPT", Set.of());
     }
 
-    private static Optional<Manifest> newest(Collection<Backup> earlier, VerifyingKey trusted) {
+    static Optional<Manifest> newest(Collection<Backup> earlier, VerifyingKey trusted) {
         return earlier.stream()
                 .filter(backup -> backup.selectable(trusted))
                 .max(Comparator.comparing(Backup::id))

@@ -22,10 +22,14 @@ import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
 import dev.quorate.backup.status.ArchiveEnd;
 import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult.Answered;
@@ -88,6 +92,12 @@ public final class SnapshotBackup {
     /// @param lock the lock of the role `BACKUP`
     /// @param store the store address, for the record of the latest backup
     public Result run(HeldLock lock, StoreAddress store) throws IOException, InterruptedException {
+        return run(lock, store, false);
+    }
+
+    /// @param forArchiver whether the archiver requested this snapshot
+    public Result run(HeldLock lock, StoreAddress store, boolean forArchiver)
+            throws IOException, InterruptedException {
         var begun = clock.instant();
         var record = cluster.record();
         var signer = cluster.pki().signer();
@@ -129,7 +139,9 @@ public final class SnapshotBackup {
         }
         var file = scratch.newFile();
         try {
-            var download = new SnapshotDownload(cluster.name(), cluster.etcd(), clock, listener);
+            var download =
+                    new SnapshotDownload(
+                            cluster.name(), cluster.isExternal(), cluster.etcd(), clock, listener);
             var hashCheck = new SnapshotHashCheck(cluster.etcd(), clock);
             var known =
                     new PriorState(earlier(lineage), archived, end, signer.verifyingKey(), view);
@@ -145,11 +157,32 @@ public final class SnapshotBackup {
                     download.to(
                             file,
                             candidates,
-                            snapshot ->
-                                    store(
-                                            snapshot,
-                                            new SnapshotCheck(download, snapshot, hashCheck, known),
-                                            context));
+                            snapshot -> {
+                                var check = new SnapshotCheck(download, snapshot, hashCheck, known);
+                                if (!followsReplacement(forArchiver)
+                                        || !check.showsDifferentHistory()) {
+                                    return store(snapshot, check, context);
+                                }
+                                lock.check();
+                                var successor =
+                                        repository.openSuccessor(
+                                                lineage,
+                                                known.lastRevision(),
+                                                signer,
+                                                clock.instant());
+                                claim(lock, record, membership, successor, signer);
+                                var nothing =
+                                        new PriorState(
+                                                List.of(),
+                                                0,
+                                                Optional.empty(),
+                                                signer.verifyingKey(),
+                                                view);
+                                return store(
+                                        snapshot,
+                                        new SnapshotCheck(download, snapshot, hashCheck, nothing),
+                                        context.in(successor));
+                            });
             var manifest = stored.manifest();
             var verification = recordVerification(manifest, stored.evidence(), signer);
             LatestBackup.write(
@@ -160,10 +193,28 @@ public final class SnapshotBackup {
                     store,
                     repository.location(manifest));
             warnings.addAll(download.warnings());
+            CurrentLineage.update(
+                            cluster.state(),
+                            manifest.lineage(),
+                            manifest.takenAt(),
+                            ClusterReconciler.USER)
+                    .ifPresent(warnings::add);
             return new Result(manifest, verification, warnings, download.corruptSource());
         } finally {
             Files.deleteIfExists(file);
         }
+    }
+
+    /// Returns whether a snapshot with a different history opens a new lineage instead of being
+    /// suspect. The owner of an external cluster may restore it at any time. A connected archiver
+    /// decides this itself, with the confirmation of a second member.
+    private boolean followsReplacement(boolean forArchiver) throws IOException {
+        var streaming =
+                ArchiverHeartbeat.read(cluster.state())
+                        .filter(heartbeat -> heartbeat.running(clock.instant()))
+                        .filter(heartbeat ->
+                                heartbeat.state().equals(ArchiverStatus.State.STREAMING.text()));
+        return cluster.isExternal() && (forArchiver || streaming.isEmpty());
     }
 
     /// The cluster identity, keys and lock that an upload needs.
@@ -173,7 +224,11 @@ public final class SnapshotBackup {
             String clusterId,
             AgeRecipients recipients,
             SigningKey signer,
-            HeldLock lock) {}
+            HeldLock lock) {
+        UploadContext in(LineageId other) {
+            return new UploadContext(clusterUid, other, clusterId, recipients, signer, lock);
+        }
+    }
 
     private record Stored(Manifest manifest, Optional<Sampled> evidence) {}
 
@@ -221,11 +276,7 @@ public final class SnapshotBackup {
     }
 
     private static long databaseBytes(ClusterView view) {
-        return view.hosts().stream()
-                .flatMap(at -> at.answered().stream())
-                .mapToLong(Answered::dbSize)
-                .max()
-                .orElse(0);
+        return view.answers().stream().mapToLong(Answered::dbSize).max().orElse(0);
     }
 
     /// Returns the locally recorded archive revision, which can be higher than the store shows.
@@ -266,9 +317,13 @@ public final class SnapshotBackup {
                                                         member.id(),
                                                         member.peerUrls()))
                                         .toList(),
-                                Map.of(
-                                        "peer", pem(pki.peerCaCertificate()),
-                                        "client", pem(pki.clientCaCertificate())),
+                                cluster.isExternal()
+                                        ? Map.of()
+                                        : Map.of(
+                                                "peer",
+                                                pem(pki.peerCaCertificate()),
+                                                "client",
+                                                pem(pki.clientCaCertificate())),
                                 now),
                         signer);
         lock.check();
@@ -278,7 +333,7 @@ public final class SnapshotBackup {
                         record.incarnation(),
                         "%016x".formatted(membership.clusterId()),
                         LineageOrigin.parse(record.origin()),
-                        record.createdAt()),
+                        cluster.isExternal() ? now : record.createdAt()),
                 signer);
         return untrusted;
     }

@@ -4,15 +4,17 @@ import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
 import dev.quorate.backup.capture.SnapshotHashCheck.Compared;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.repository.SnapshotUploader.Check;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.backup.status.ArchiveEnd;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.MemberView;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,7 +52,15 @@ final class SnapshotCheck implements Check {
             long archived,
             Optional<ArchiveEnd> end,
             VerifyingKey trusted,
-            ClusterView view) {}
+            ClusterView view) {
+
+        /// Returns the highest revision that the lineage is known to have reached.
+        long lastRevision() {
+            return Math.max(
+                    archived,
+                    DataLossHeuristics.newest(earlier, trusted).map(Manifest::revision).orElse(0L));
+        }
+    }
 
     /// Returns the HashKV evidence after the check has run, or empty if no member confirmed the
     /// snapshot.
@@ -77,6 +87,32 @@ final class SnapshotCheck implements Check {
         return new Checked(report, suspicions);
     }
 
+    /// Returns whether the snapshot proves that the cluster does not continue the history in the
+    /// earlier backups and the archive.
+    boolean showsDifferentHistory() throws IOException, InterruptedException {
+        var report = download.verify(snapshot);
+        var newest = DataLossHeuristics.newest(prior.earlier(), prior.trusted());
+        if (report.revision() < prior.lastRevision() || detectRollback(report).isPresent()) {
+            return true;
+        }
+        // Hashes are comparable only with equal compact revisions, and not at that revision itself.
+        var comparable =
+                newest.filter(before ->
+                                before.revision() > prior.archived() || prior.end().isEmpty())
+                        .filter(before ->
+                                before.compactRevision() == report.compactRevision()
+                                        && before.revision() > before.compactRevision());
+        if (comparable.isEmpty()) {
+            return false;
+        }
+        var before = comparable.get();
+        try (var file = SnapshotFile.open(snapshot.file())) {
+            return file.hashKv(before.revision(), before.compactRevision())
+                            instanceof HashKv.Hash hash
+                    && !hash.matches((int) before.hashKv());
+        }
+    }
+
     private Optional<String> detectRollback(SnapshotReport report) throws IOException {
         if (prior.end().isEmpty()) {
             return Optional.empty();
@@ -92,10 +128,7 @@ final class SnapshotCheck implements Check {
     }
 
     private Compared compare(SnapshotReport report) throws IOException, InterruptedException {
-        var members =
-                snapshot.members().stream()
-                        .map(seen -> Observer.endpoint(seen.host().orElseThrow().spec()))
-                        .toList();
+        var members = snapshot.members().stream().map(MemberView::endpoint).toList();
         try (var file = SnapshotFile.open(snapshot.file())) {
             return hashCheck.compare(file, report.revision(), snapshot.source().member(), members);
         }

@@ -14,7 +14,6 @@ import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 
 import java.io.BufferedOutputStream;
@@ -32,23 +31,36 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Streams a snapshot to a file, trying members in order until one provides an intact snapshot.
 final class SnapshotDownload {
     private static final Duration CALL_DEADLINE = Duration.ofSeconds(10);
     private static final Duration IDLE_DEADLINE = Duration.ofSeconds(30);
+    private static final String NO_BACKUP = "No backup was taken. Existing backups are unchanged.";
     private static final int BUFFER_BYTES = 256 << 10;
 
     private final String cluster;
+    private final boolean external;
     private final Etcd etcd;
     private final InstantSource clock;
     private final TransferListener listener;
     private final List<String> warnings = new ArrayList<>();
     private Optional<OperatorException> corruptSource = Optional.empty();
 
-    SnapshotDownload(String cluster, Etcd etcd, InstantSource clock, TransferListener listener) {
+    /// The reports of verified snapshots, because verification reads the whole file.
+    private final Map<Downloaded, SnapshotReport> verified = new ConcurrentHashMap<>();
+
+    SnapshotDownload(
+            String cluster,
+            boolean external,
+            Etcd etcd,
+            InstantSource clock,
+            TransferListener listener) {
         this.cluster = cluster;
+        this.external = external;
         this.etcd = etcd;
         this.clock = clock;
         this.listener = listener;
@@ -96,10 +108,10 @@ final class SnapshotDownload {
                 return use.of(from(candidate, file, List.copyOf(members)));
             } catch (EtcdException failed) {
                 if (failed.kind() == EtcdException.Kind.DENIED) {
-                    throw AccessDenied.of(
-                            cluster,
-                            String.valueOf(failed.getMessage()),
-                            "No backup was taken. Existing backups are unchanged.");
+                    var text = String.valueOf(failed.getMessage());
+                    throw external
+                            ? AccessDenied.ofExternal(cluster, text, NO_BACKUP)
+                            : AccessDenied.of(cluster, text, NO_BACKUP);
                 }
                 warnings.add(
                         "cannot get a snapshot from %s: %s"
@@ -123,7 +135,7 @@ final class SnapshotDownload {
                         Failure.FAILED,
                         ErrorCode.NO_SNAPSHOT,
                         String.join("; ", warnings),
-                        "No backup was taken. Existing backups are unchanged.",
+                        NO_BACKUP,
                         "quorate cluster status -c %s  # check the members\nrepeat the command"
                                 .formatted(cluster)));
     }
@@ -131,7 +143,7 @@ final class SnapshotDownload {
     /// @param members all candidates
     private Downloaded from(MemberView member, Path file, List<MemberView> members)
             throws EtcdException, IOException, InterruptedException {
-        var endpoint = Observer.endpoint(member.host().orElseThrow().spec());
+        var endpoint = member.endpoint();
         // After a linearizable read, the member has applied all acknowledged writes. The snapshot
         // must contain at least the member's revision at that point.
         etcd.members(endpoint, true, CALL_DEADLINE);
@@ -169,6 +181,10 @@ final class SnapshotDownload {
     /// Rejects a snapshot that is truncated, contains a corrupt page, or is older than the member's
     /// revision before the download.
     SnapshotReport verify(Downloaded downloaded) throws IOException, InterruptedException {
+        var known = verified.get(downloaded);
+        if (known != null) {
+            return known;
+        }
         var source = downloaded.source();
         try (var snapshot = SnapshotFile.open(downloaded.file())) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
@@ -181,6 +197,7 @@ final class SnapshotDownload {
                                 "its revision is %d, but the member was already at revision %d"
                                         .formatted(report.revision(), source.barrierRevision()));
                     }
+                    verified.put(downloaded, report);
                     yield report;
                 }
             };
@@ -200,7 +217,9 @@ final class SnapshotDownload {
     }
 
     private String replaceCommand(String member) {
-        return "quorate member replace %s -c %s".formatted(member, cluster);
+        return external
+                ? "quorate dr runbook -c " + cluster
+                : "quorate member replace %s -c %s".formatted(member, cluster);
     }
 
     private static final class ProgressOutput extends FilterOutputStream {

@@ -42,15 +42,17 @@ public final class SourceSelector {
     }
 
     private static OperatorException none(ClusterView view, String cluster) {
-        var answered = view.hosts().stream().anyMatch(at -> at.answered().isPresent());
+        var answered = !view.answers().isEmpty();
         return new OperatorException(
                 answered ? Failure.REFUSED : Failure.CLUSTER_UNREACHABLE,
                 answered ? ErrorCode.NO_QUORUM : ErrorCode.CLUSTER_UNREACHABLE,
                 answered
                         ? "cannot back up cluster %s: it has no quorum (%s), so a member's data may be stale"
                                 .formatted(cluster, view.quorum())
-                        : "cannot back up cluster %s: no member is reachable".formatted(cluster),
+                        : "cannot back up cluster %s: no member is reachable%s"
+                                .formatted(cluster, view.endpointProblem()),
                 "No backup was taken. Existing backups are unchanged.",
-                "quorate cluster apply -c " + cluster);
+                "quorate cluster %s -c %s"
+                        .formatted(view.hosts().isEmpty() ? "status" : "apply", cluster));
     }
 }

@@ -23,6 +23,8 @@ import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
@@ -158,6 +160,33 @@ public final class BackupRepository {
                 layout.lineage(clusterManifest.lineage()),
                 ObjectSource.of(SignedJson.write(clusterManifest.fields(), key)),
                 PutCondition.IF_ABSENT);
+    }
+
+    /// Closes a lineage whose cluster kept its ID but has a different history, and returns its
+    /// successor. Of several concurrent callers, all get the same one.
+    ///
+    /// @param last the last known revision of the closed lineage
+    public LineageId openSuccessor(LineageId closed, long last, SigningKey key, Instant now)
+            throws IOException, InterruptedException {
+        var token =
+                lineages(key.verifyingKey())
+                        .manifest(closed)
+                        .map(LineageManifest::token)
+                        .orElse(closed.text());
+        openLineage(
+                new LineageManifest(
+                        Lineages.successor(closed),
+                        token,
+                        closed.clusterId(),
+                        Optional.of(new LineageOrigin(cluster(), closed, Math.max(1, last))),
+                        now),
+                key);
+        var next = lineages(key.verifyingKey()).current(closed);
+        if (next.equals(closed)) {
+            throw new IOException(
+                    "the backup store does not yet list the successor of lineage " + closed);
+        }
+        return next;
     }
 
     /// Reads the recorded lineages.

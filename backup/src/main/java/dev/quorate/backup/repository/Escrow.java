@@ -109,7 +109,9 @@ final class Escrow {
         }
         var stored = store.find(layout.escrow()).isPresent();
         var missingCaKey =
-                stored ? missingCaKey(ClusterPki.open(state.pki())) : Optional.<String>empty();
+                stored && !state.record().external()
+                        ? missingCaKey(ClusterPki.open(state.pki()))
+                        : Optional.<String>empty();
         if (missingCaKey.isPresent()) {
             return missingCaKey.map(problem ->
                     "escrow.age was not updated because it may hold the last copy of a CA key: "

@@ -37,7 +37,8 @@ class SnapshotDownloadTest {
     private Path file;
     private final Set<String> damaged = new HashSet<>();
     private final SnapshotDownload download =
-            new SnapshotDownload("c", members(), InstantSource.system(), TransferListener.none());
+            new SnapshotDownload(
+                    "c", false, members(), InstantSource.system(), TransferListener.none());
 
     @BeforeEach
     void write() {

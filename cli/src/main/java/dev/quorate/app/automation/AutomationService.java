@@ -11,6 +11,7 @@ import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.schedule.ScheduleRunner;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.control.ExternalMonitor;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -40,16 +41,17 @@ public record AutomationService(
         return Cluster.open(directory, state, clock);
     }
 
-    /// Starts automatic repair of a cluster. The caller closes the session.
+    /// Starts monitoring a cluster and, if it is managed, repairing it. The caller closes the
+    /// session.
     public ReconcileSession reconcile(
             FileClusterState state, ReconcileListener listener, ClusterReconciler.Binaries binaries)
             throws IOException {
         var cluster = open(state);
+        var supervisor = new ClusterWatch(watch, jobs, cluster, listener);
         return new ReconcileSession(
-                ClusterReconciler.create(
-                        cluster.context(),
-                        new ClusterWatch(watch, jobs, cluster, listener),
-                        binaries));
+                cluster.isExternal()
+                        ? new ExternalMonitor(directory, cluster, supervisor, clock)
+                        : ClusterReconciler.create(cluster.context(), supervisor, binaries));
     }
 
     private record ClusterWatch(
@@ -122,7 +124,9 @@ public record AutomationService(
     /// logged.
     public void renewCertificates(FileClusterState state) throws InterruptedException {
         try (var cluster = open(state)) {
-            if (cluster.record().state() == State.ACTIVE && state.suspensions().pause().isEmpty()) {
+            if (cluster.record().state() == State.ACTIVE
+                    && !cluster.isExternal()
+                    && state.suspensions().pause().isEmpty()) {
                 watch.check();
                 jobs.renewer().renew(cluster);
             }

@@ -1,16 +1,16 @@
 package dev.quorate.app.automation;
 
 import dev.quorate.OperatorException;
-import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.control.ClusterMonitor;
 
 import java.io.IOException;
 import java.time.Duration;
 
 /// Monitors and repairs one cluster, one pass at a time. It owns the connections to the members.
 public final class ReconcileSession implements AutoCloseable {
-    private final ClusterReconciler reconciler;
+    private final ClusterMonitor reconciler;
 
-    ReconcileSession(ClusterReconciler reconciler) {
+    ReconcileSession(ClusterMonitor reconciler) {
         this.reconciler = reconciler;
     }
 

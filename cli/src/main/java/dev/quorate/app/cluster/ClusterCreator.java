@@ -22,6 +22,8 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,10 +35,14 @@ public record ClusterCreator(AppContext app) {
 
     /// Describes the cluster to create, either by a spec file or by a number of local members.
     ///
+    /// @param file the result of [#read]
     /// @param localMembers ignored if there is a file
     /// @param version for local members; empty for the default
     public record Request(
-            String name, Optional<Path> file, int localMembers, Optional<EtcdVersion> version) {
+            String name,
+            Optional<ClusterSpec> file,
+            int localMembers,
+            Optional<EtcdVersion> version) {
         /// Returns the command line after `quorate`, for the journal and the lock.
         public String command() {
             return "cluster create " + name;
@@ -45,11 +51,9 @@ public record ClusterCreator(AppContext app) {
 
     /// A checked request.
     ///
-    /// @param fromFile the contents of the request's file, which is read only once
     /// @param spec local ports are chosen again when the plan is applied
     /// @param resumes whether an interrupted creation has already taken steps
-    public record Plan(
-            Request request, Optional<ClusterSpec> fromFile, ClusterSpec spec, boolean resumes) {}
+    public record Plan(Request request, ClusterSpec spec, boolean resumes) {}
 
     /// The steps of a creation, with the etcd version and the hosts of the members.
     public record DryRun(
@@ -64,15 +68,7 @@ public record ClusterCreator(AppContext app) {
         OperationLock.awaitFree(app, request.name(), lockTimeout, progress);
         var clusters = app.clusters();
         var interrupted = interrupted(clusters, request.name());
-        var fromFile =
-                request.file().isPresent()
-                        ? Optional.of(read(request.name(), request.file().get(), progress))
-                        : Optional.<ClusterSpec>empty();
-        return new Plan(
-                request,
-                fromFile,
-                spec(clusters, request, fromFile, interrupted),
-                interrupted.isPresent());
+        return new Plan(request, spec(clusters, request, interrupted), interrupted.isPresent());
     }
 
     /// Returns the steps that [#apply] would take.
@@ -122,9 +118,7 @@ public record ClusterCreator(AppContext app) {
         try (var _ = app.stateDirectory().lockPorts()) {
             var interrupted = interrupted(clusters, plan.request().name());
             return clusters.prepare(
-                    spec(clusters, plan.request(), plan.fromFile(), interrupted),
-                    "",
-                    Optional.empty());
+                    spec(clusters, plan.request(), interrupted), "", Optional.empty());
         }
     }
 
@@ -155,11 +149,9 @@ public record ClusterCreator(AppContext app) {
     }
 
     private ClusterSpec spec(
-            ClusterRegistry clusters,
-            Request request,
-            Optional<ClusterSpec> fromFile,
-            Optional<ClusterSpec> interrupted)
+            ClusterRegistry clusters, Request request, Optional<ClusterSpec> interrupted)
             throws IOException {
+        var fromFile = request.file();
         if (interrupted.isPresent()) {
             var started = interrupted.get();
             // Ports are not compared for local members: they keep the ones that were chosen first.
@@ -192,10 +184,13 @@ public record ClusterCreator(AppContext app) {
                         app.stateDirectory().root().resolve("data").resolve(request.name()));
     }
 
-    private ClusterSpec read(String name, Path file, ProgressListener progress)
+    /// Reads the spec of a new managed or external cluster.
+    ///
+    /// @param name the name that the spec must have, or null
+    public ClusterSpec read(@Nullable String name, Path file, ProgressListener progress)
             throws IOException, InterruptedException {
-        var spec = new SpecLoader(app, progress).read(file);
-        if (!spec.name().equals(name)) {
+        var spec = new SpecLoader(app, progress).readAny(file);
+        if (name != null && !spec.name().equals(name)) {
             throw new OperatorException(
                     Failure.BAD_INPUT,
                     ErrorCode.USAGE,

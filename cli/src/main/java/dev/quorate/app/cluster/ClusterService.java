@@ -5,11 +5,12 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -113,24 +114,43 @@ public record ClusterService(AppContext app) {
     /// Returns the environment variables that connect etcdctl to the cluster.
     public Map<String, String> etcdctlVariables(Cluster cluster)
             throws IOException, InterruptedException {
-        var client = cluster.pki().client(ClusterPki.OWN_CLIENT);
+        var credentials = cluster.credentials();
         var variables = new LinkedHashMap<String, String>();
-        variables.put(
-                "ETCDCTL_ENDPOINTS",
-                MemberHosts.occupied(cluster).stream()
-                        .map(HostSpec::clientUrl)
-                        .collect(Collectors.joining(",")));
-        variables.put("ETCDCTL_CACERT", client.trustedFile().toString());
-        variables.put("ETCDCTL_CERT", client.certificateFile().toString());
-        variables.put("ETCDCTL_KEY", client.keyFile().toString());
+        var urls =
+                cluster.isExternal()
+                        ? cluster.endpoints().stream()
+                                .map(endpoint ->
+                                        (credentials.tls() ? "https://" : "http://") + endpoint)
+                        : MemberHosts.occupied(cluster).stream().map(HostSpec::clientUrl);
+        variables.put("ETCDCTL_ENDPOINTS", urls.collect(Collectors.joining(",")));
+        credentials.caFile().ifPresent(file -> variables.put("ETCDCTL_CACERT", file.toString()));
+        credentials
+                .client()
+                .ifPresent(client -> {
+                    variables.put("ETCDCTL_CERT", client.certFile().toString());
+                    variables.put("ETCDCTL_KEY", client.keyFile().toString());
+                });
+        // etcdctl prompts for the password.
+        credentials.login().ifPresent(login -> variables.put("ETCDCTL_USER", login.user()));
         return variables;
+    }
+
+    /// Returns the binaries of the cluster's etcd version, and installs them if needed.
+    public EtcdBinaries binaries(Cluster cluster, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var reported =
+                cluster.knownMembers().members().stream()
+                        .flatMap(member -> member.version().flatMap(EtcdVersion::reported).stream())
+                        .findFirst();
+        return app.binaries(
+                reported.map(EtcdVersion::runnable).orElse(cluster.spec().version()), progress);
     }
 
     /// Returns the directory of the etcdctl that matches the cluster's version, and installs it if
     /// needed.
     public Path etcdctlDirectory(Cluster cluster, ProgressListener progress)
             throws IOException, InterruptedException {
-        var parent = app.binaries(cluster.spec().version(), progress).etcdctl().getParent();
+        var parent = binaries(cluster, progress).etcdctl().getParent();
         return parent == null ? Path.of(".") : parent;
     }
 

@@ -27,13 +27,26 @@ import java.util.List;
 /// because etcd exits at once on an unknown flag.
 public record SpecLoader(AppContext app, ProgressListener progress) {
 
-    /// Reads the spec of a new cluster.
+    /// Reads the spec of a new managed cluster.
     public ClusterSpec read(Path file) throws IOException, InterruptedException {
+        var spec = readAny(file);
+        if (spec.external().isPresent()) {
+            throw notApplicable(
+                    "%s describes an external cluster, which Quorate cannot create".formatted(file),
+                    "use --to-file instead, and restore the file as `quorate dr runbook`"
+                            + " describes");
+        }
+        return spec;
+    }
+
+    /// Reads the spec of a new managed or external cluster.
+    public ClusterSpec readAny(Path file) throws IOException, InterruptedException {
         return read(file, new SpecReader(app.stateDirectory().store()), List.of());
     }
 
     /// Reads a changed spec and checks that it can be applied to the existing cluster.
-    ClusterSpec readChange(Path file, Cluster cluster) throws IOException, InterruptedException {
+    public ClusterSpec readChange(Path file, Cluster cluster)
+            throws IOException, InterruptedException {
         var current = cluster.spec();
         var loaded =
                 read(
@@ -47,6 +60,12 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
                             .formatted(file, desired.name(), current.name()),
                     "quorate cluster plan -c %s -f %s"
                             .formatted(desired.name(), ShellText.quoted(file.toString())));
+        }
+        if (desired.external().isPresent() != cluster.isExternal()) {
+            throw notApplicable(
+                    "cannot switch between a managed and an external cluster: %s must %s spec.external"
+                            .formatted(file, cluster.isExternal() ? "have" : "not have"),
+                    "start from a copy of " + cluster.state().specFile());
         }
         var version = cluster.startedEtcd().orElse(current.version());
         if (!desired.version().equals(version)) {

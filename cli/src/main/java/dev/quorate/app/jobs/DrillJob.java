@@ -156,7 +156,7 @@ final class DrillJob implements Job {
                             plan,
                             new DrillRunner.Settings(
                                     MEMBERS,
-                                    binaries.of(plan.version()),
+                                    drills.binaries(plan, binaries),
                                     app.ports(),
                                     ClusterReconciler.USER,
                                     BuildVersion.read(),

@@ -1,9 +1,11 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
@@ -11,6 +13,8 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.DrillRunner;
@@ -22,6 +26,7 @@ import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +50,7 @@ public record DrillService(AppContext app, BackupScope scope) {
                 new RebuildOptions(
                         RevisionBump.beyond(sources.highestRevision()),
                         false,
-                        RestorePlanner.backupVersion(point));
+                        RestorePlanner.backupVersion(point).runnable());
         // A drill must report corruption, not work around it.
         return new Plan(new RestorePlan(point, options), sources.source(target).withoutFallback());
     }
@@ -59,7 +64,7 @@ public record DrillService(AppContext app, BackupScope scope) {
         var settings =
                 new DrillRunner.Settings(
                         members,
-                        app.binaries(plan.version(), progress),
+                        binaries(plan, version -> app.binaries(version, progress)),
                         app.ports(),
                         caller.user(),
                         BuildVersion.read(),
@@ -78,6 +83,31 @@ public record DrillService(AppContext app, BackupScope scope) {
                                                     + corruption
                                                             .remedy()
                                                             .replace("\n", "\n       "))));
+        }
+    }
+
+    /// Returns the etcd that runs a drill. An external cluster may run any release, on a machine
+    /// that can download nothing. So any installed release of its minor version will do, and the
+    /// last resort is a copy of the etcd that runs on this machine.
+    ///
+    /// @param source finds or downloads one exact version
+    public EtcdBinaries binaries(Plan plan, ClusterReconciler.Binaries source)
+            throws IOException, InterruptedException {
+        if (!scope.cluster().orElseThrow().isExternal()) {
+            return source.of(plan.version());
+        }
+        var releases = app.releases();
+        var installed = releases.findMinor(plan.version());
+        try {
+            return installed.isPresent() ? installed.get() : source.of(plan.version());
+        } catch (OperatorException unavailable) {
+            for (var directory : new EtcdDiscovery(Path.of("/")).runningBinaries()) {
+                var copied = releases.importRunning(plan.version(), directory);
+                if (copied.isPresent()) {
+                    return copied.get();
+                }
+            }
+            throw unavailable;
         }
     }
 

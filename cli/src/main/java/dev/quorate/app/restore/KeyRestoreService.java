@@ -15,7 +15,6 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.manager.observe.Observer;
 import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.keys.KeyDiff;
 import dev.quorate.restore.keys.KeyRestorer;
@@ -207,15 +206,18 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
             throws IOException, InterruptedException {
         try (var cluster = app.clusters().open(name)) {
             AppContext.requireNotDestroyed(cluster);
-            var endpoints = cluster.spec().hosts().stream().map(Observer::endpoint).toList();
             try (var client =
-                    KeyValueClient.of(endpoints, Cluster.tls(cluster.pki()), REQUEST_TIMEOUT)) {
+                    KeyValueClient.of(
+                            cluster.endpoints(), cluster.credentials(), REQUEST_TIMEOUT)) {
                 return action.run(cluster, new KeyRestorer(keys, client));
             }
         } catch (EtcdException failed) {
             var unchanged = "Keys that were already written remain. Nothing else was changed.";
             if (failed.kind() == EtcdException.Kind.DENIED) {
-                throw AccessDenied.of(name, String.valueOf(failed.getMessage()), unchanged);
+                var text = String.valueOf(failed.getMessage());
+                throw app.clusters().adoptedBefore(name).isPresent()
+                        ? AccessDenied.ofExternal(name, text, unchanged)
+                        : AccessDenied.of(name, text, unchanged);
             }
             throw new OperatorException(
                     Failure.CLUSTER_UNREACHABLE,

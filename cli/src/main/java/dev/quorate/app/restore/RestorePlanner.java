@@ -52,7 +52,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
 
     RestorePlan plan(RestoreSources sources, RestorePoint point) throws IOException {
         var bump = request.bump(sources.highestRevision());
-        var version = request.version().orElse(backupVersion(point));
+        var version = request.version().orElse(backupVersion(point).runnable());
         VersionCompatibility.check(backupVersion(point), version);
         return new RestorePlan(point, new RebuildOptions(bump, request.keepHistory(), version));
     }
@@ -166,6 +166,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
             return ForeignSnapshot.release(point.chain().base().manifest().etcdVersion())
                     .orElseThrow();
         }
-        return EtcdVersion.parse(point.chain().base().manifest().etcdVersion());
+        var reported = point.chain().base().manifest().etcdVersion();
+        return EtcdVersion.reported(reported).orElseGet(() -> EtcdVersion.parse(reported));
     }
 }

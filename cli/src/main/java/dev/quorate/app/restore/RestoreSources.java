@@ -14,10 +14,8 @@ import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
-import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.plan.LiveRevision;
@@ -108,11 +106,11 @@ public final class RestoreSources implements SnapshotHistorySearch {
             return Optional.empty();
         }
         var cluster = scope.cluster().get();
-        try (var changes = new GrpcWatchClient(Cluster.tls(cluster.pki()))) {
-            for (var host : cluster.spec().hosts()) {
+        try (var changes = new GrpcWatchClient(cluster.credentials())) {
+            for (var endpoint : cluster.endpoints()) {
                 try {
                     var at = clock.instant();
-                    var response = changes.revision(Observer.endpoint(host), PROBE_TIMEOUT);
+                    var response = changes.revision(endpoint, PROBE_TIMEOUT);
                     return Optional.of(new LiveRevision(response.revision(), true, at));
                 } catch (EtcdException unanswered) {
                     // The host is a spare or its member is down. Try the next one.

@@ -1,12 +1,15 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.Text;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Renders the disaster recovery runbook of one cluster in Markdown. Every command can be run as
 /// printed.
@@ -25,11 +28,16 @@ final class Runbook {
     static List<String> lines(RunbookFacts facts) {
         var runbook = new Runbook(facts);
         runbook.head();
-        runbook.memberLost();
-        runbook.quorumLost();
-        runbook.dataDeleted();
-        runbook.managerLost();
-        runbook.everythingLost();
+        var external = facts.spec().external();
+        if (external.isPresent()) {
+            runbook.external(external.get());
+        } else {
+            runbook.memberLost();
+            runbook.quorumLost();
+            runbook.dataDeleted();
+            runbook.managerLost();
+            runbook.everythingLost();
+        }
         runbook.drills();
         return List.copyOf(runbook.lines);
     }
@@ -47,11 +55,20 @@ final class Runbook {
                 "",
                 "| | |",
                 "|---|---|",
-                "| etcd | %s, %s, quorum %d |"
-                        .formatted(
-                                spec.version(),
-                                Text.count(spec.members(), "voter"),
-                                spec.members() / 2 + 1),
+                spec.external()
+                        .map(external ->
+                                "| etcd | external (%s), %s |"
+                                        .formatted(
+                                                external.installation().label(),
+                                                external.endpoints().stream()
+                                                        .map(URI::toString)
+                                                        .collect(Collectors.joining(", "))))
+                        .orElse(
+                                "| etcd | %s, %s, quorum %d |"
+                                        .formatted(
+                                                spec.version(),
+                                                Text.count(spec.members(), "voter"),
+                                                spec.members() / 2 + 1)),
                 "| State directory | `%s` |".formatted(facts.stateRoot()),
                 "| Backup store | `%s`, folder `%s` |".formatted(store(), name),
                 "| Signing key | `%s` |".formatted(facts.fingerprint()),
@@ -68,11 +85,25 @@ final class Runbook {
         if (!spec.backup().escrow().isEmpty()) {
             text("| Escrow recipients | %s |".formatted(String.join(", ", spec.backup().escrow())));
         }
-        text(
-                "",
-                "| Host | Address | Client port | Peer port | Data directory |",
-                "|---|---|---|---|---|");
-        spec.hosts().forEach(this::host);
+        if (spec.external().isEmpty()) {
+            text(
+                    "",
+                    "| Host | Address | Client port | Peer port | Data directory |",
+                    "|---|---|---|---|---|");
+            spec.hosts().forEach(this::host);
+        } else {
+            text("", "| Member | ID | Peer URLs | Version |", "|---|---|---|---|");
+            facts.known()
+                    .members()
+                    .forEach(member ->
+                            text(
+                                    "| %s | %s | %s | %s |"
+                                            .formatted(
+                                                    cell(member.name()),
+                                                    member.id(),
+                                                    cell(String.join(", ", member.peerUrls())),
+                                                    cell(member.version().orElse("unknown")))));
+        }
         text("", "In any incident, start with:", "");
         shell(commands.cluster("cluster status"), commands.withStore("backup list"));
     }
@@ -129,6 +160,75 @@ final class Runbook {
 
     private static String cell(String text) {
         return Text.printable(text).replace("|", "\\|");
+    }
+
+    private void external(ExternalSpec external) {
+        var owner =
+                new OwnerProcedure(
+                        external.installation(),
+                        facts.known().members(),
+                        Long.toString(facts.at().getEpochSecond()));
+        text(
+                "",
+                "## A member is down",
+                "",
+                "Quorate does not change this cluster. It follows membership changes and continues"
+                        + " its backups while the cluster has quorum.");
+        step(owner.repair());
+        dataDeleted();
+        text(
+                "",
+                "## Quorum or all data is lost",
+                "",
+                "If a majority of the members still have their data, start them instead: that loses"
+                        + " nothing. Otherwise, restore all members from one snapshot file. Run the"
+                        + " commands as root.",
+                "",
+                "You need Quorate %s or later, and %s. The commands also work on a machine that has never adopted this cluster. Quorate does not back up %s; keep a copy elsewhere."
+                        .formatted(
+                                facts.toolVersion(),
+                                String.join(", ", needed()),
+                                owner.alsoNeeded()));
+        step(
+                new OwnerProcedure.Step(
+                        "Check the restore point. If etcd has restarted with an empty data"
+                                + " directory, the latest point is that empty cluster, and the plan"
+                                + " names the `--to-revision` to use instead of `--latest`:",
+                        commands.toFile("plan")));
+        step(
+                new OwnerProcedure.Step(
+                        "Write the snapshot file, and copy it to the same path on every etcd node."
+                            + " Its revision is already raised, so clients discard their caches:",
+                        commands.toFile("run")));
+        owner.restore().forEach(this::step);
+        step(
+                new OwnerProcedure.Step(
+                        "Quorate detects the restore and continues in a new lineage. Check the"
+                            + " cluster, then delete the snapshot file on every node, because it"
+                            + " contains all secrets:",
+                        commands.cluster("cluster status"),
+                        "rm " + OwnerProcedure.SNAPSHOT));
+        localStoreWarning();
+        text(
+                "",
+                "## The manager is lost",
+                "",
+                "The cluster is not affected, but it is no longer backed up. Existing backups can be restored as shown above. New backups in the same folder need the signing key from `%s`. If you have a copy of that directory, put it at the same path, then check:"
+                        .formatted(facts.stateRoot()),
+                "");
+        checkManager();
+        if (!facts.spec().backup().escrow().isEmpty()) {
+            escrow();
+        }
+        text(
+                "",
+                "If the state directory cannot be recovered, adopt the cluster again with another"
+                        + " name or another `--store` prefix.");
+    }
+
+    private void step(OwnerProcedure.Step step) {
+        text("", step.text(), "");
+        shell(step.commands());
     }
 
     private void memberLost() {

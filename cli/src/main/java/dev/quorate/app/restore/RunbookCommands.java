@@ -46,6 +46,16 @@ record RunbookCommands(RunbookFacts facts) {
                 elsewhere("run", store, trust));
     }
 
+    /// Builds the command that restores the latest point to a file, on any machine.
+    String toFile(String verb) {
+        var store =
+                facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
+        return line(
+                "quorate restore %s -c %s --latest --to-file %s"
+                        .formatted(verb, name(), OwnerProcedure.SNAPSHOT),
+                List.of(store, List.of("--trust", facts.fingerprint()), identity(), yes(verb)));
+    }
+
     private String elsewhere(String verb, List<String> store, List<String> trust) {
         return line(
                 restored(verb, "--latest", successor(), members()),
@@ -64,7 +74,7 @@ record RunbookCommands(RunbookFacts facts) {
 
     /// Returns the size of the replacement cluster.
     int members() {
-        return facts.spec().membersForNewCluster();
+        return facts.spec().external().isPresent() ? 1 : facts.spec().membersForNewCluster();
     }
 
     private String restored(String verb, String target, String as, int members) {

@@ -3,6 +3,7 @@ package dev.quorate.app.restore;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -14,11 +15,13 @@ import java.util.Optional;
 /// The facts about a cluster that its runbook contains.
 ///
 /// @param members the member names
+/// @param known the members of an external cluster as last observed
 /// @param storeArguments options for every command, if the backup store is not the one in the spec
 /// @param fingerprint identifies the key that signs the backups
 record RunbookFacts(
         ClusterSpec spec,
         List<String> members,
+        KnownMembers known,
         Path stateRoot,
         List<String> storeArguments,
         String fingerprint,

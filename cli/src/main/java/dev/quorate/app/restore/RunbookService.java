@@ -49,6 +49,7 @@ public record RunbookService(AppContext app) {
                     new RunbookFacts(
                             cluster.spec(),
                             members,
+                            cluster.knownMembers(),
                             app.stateDirectory().root(),
                             storeArguments,
                             key.fingerprint(),

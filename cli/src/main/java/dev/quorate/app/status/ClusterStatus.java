@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /// The result of `cluster status`.
 ///
-/// @param mode always `managed`
+/// @param mode `managed` or `external`
 /// @param clusterId empty if no member returned the member list
 /// @param lineage the lineage that a backup taken now would belong to
 /// @param conditions most severe first
@@ -36,7 +36,8 @@ public record ClusterStatus(
         Optional<RunningOperation> operation,
         RemediationStatus automation,
         Optional<String> next) {
-    /// The quorum arithmetic. `failureTolerance` is negative if quorum is lost.
+    /// The quorum arithmetic. `failureTolerance` is negative if quorum is lost. With a
+    /// `MemberUnreachable` condition, it and `healthy` are lower bounds.
     public record QuorumStatus(int voters, int healthy, int required, int failureTolerance) {}
 
     /// The address of the backup store, and whether new backups are encrypted.
@@ -47,6 +48,19 @@ public record ClusterStatus(
 
     /// An operation in progress, and the user and process that run it.
     public record RunningOperation(String command, String user, Instant since, long pid) {}
+
+    /// Returns the etcd version in the spec or, for an external cluster, those that its members
+    /// report.
+    public String etcdVersion() {
+        return spec().external().isEmpty()
+                ? spec().version().toString()
+                : members.stream()
+                        .flatMap(member -> member.version().stream())
+                        .distinct()
+                        .sorted()
+                        .reduce((one, other) -> one + "/" + other)
+                        .orElse("unknown");
+    }
 
     public ClusterSpec spec() {
         return protection.spec();

@@ -45,6 +45,8 @@ public record Condition(
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
         DRILL_FAILED("DrillFailed", Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
+        MEMBER_UNREACHABLE("MemberUnreachable", Severity.WARNING),
+        NEW_LINEAGE("NewLineage", Severity.WARNING),
         DAEMON_NOT_RUNNING("DaemonNotRunning", Severity.WARNING),
         REPAIR_PAUSED("RepairPaused", Severity.INFO),
         MEMBER_IN_MAINTENANCE("MemberInMaintenance", Severity.INFO);

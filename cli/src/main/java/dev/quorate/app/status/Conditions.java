@@ -2,14 +2,19 @@ package dev.quorate.app.status;
 
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
+import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.certs.CertificateStatus;
+import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,6 +26,10 @@ import java.util.TreeMap;
 /// Evaluates the conditions of a cluster from a completed probe and the state directory. It
 /// contacts no member and no backup store, so a metrics scrape can use it.
 public final class Conditions {
+    /// How long a replaced history is reported, so that it is still visible on the next working
+    /// day.
+    private static final Duration NEW_LINEAGE_PERIOD = Duration.ofDays(3);
+
     private Conditions() {}
 
     /// The part of the status that is too expensive for a scrape. It affects messages and remedies,
@@ -54,7 +63,24 @@ public final class Conditions {
         var spec = recovery.spec();
         var conditions = new ArrayList<>(availability(spec, view, diagnosis));
         conditions.addAll(recovery.conditions());
-        expiry.flatMap(end -> certificate(spec, end, recovery.now())).ifPresent(conditions::add);
+        var certificate =
+                spec.external().isPresent()
+                        ? externalCertificate(spec, recovery.now())
+                                .flatMap(client -> expiring(spec, client))
+                        : expiry.flatMap(end -> certificate(spec, end, recovery.now()));
+        certificate.ifPresent(conditions::add);
+        CurrentLineage.read(state)
+                .filter(lineage ->
+                        recovery.now().isBefore(lineage.since().plus(NEW_LINEAGE_PERIOD)))
+                .ifPresent(lineage ->
+                        lineage.change()
+                                .ifPresent(message ->
+                                        conditions.add(
+                                                Condition.of(Type.NEW_LINEAGE, message)
+                                                        .withSince(lineage.since())
+                                                        .withRemedy(
+                                                                "quorate backup window -c "
+                                                                        + spec.name()))));
         conditions.addAll(automation(spec.name(), state.suspensions(), recovery));
         var lifecycle = state.record().state();
         if (lifecycle == State.BOOTSTRAPPING || lifecycle == State.DESTROYING) {
@@ -77,16 +103,25 @@ public final class Conditions {
     static List<Condition> availability(ClusterSpec spec, ClusterView view, Diagnosis diagnosis) {
         var members = MemberStatus.of(view, diagnosis.stopped());
         var quorum = view.quorum();
+        var external = spec.external().isPresent();
         var remedy =
-                diagnosis.remedy().orElseGet(() -> repairCommand(spec.name(), quorum, members));
+                external
+                        ? "quorate dr runbook -c " + spec.name()
+                        : diagnosis
+                                .remedy()
+                                .orElseGet(() -> repairCommand(spec.name(), quorum, members));
         var conditions = new ArrayList<Condition>();
-        if (view.hosts().stream().noneMatch(host -> host.answered().isPresent())) {
-            conditions.add(Condition.of(Type.UNREACHABLE, "no member is responding"));
+        if (view.answers().isEmpty()) {
+            conditions.add(
+                    Condition.of(
+                            Type.UNREACHABLE, "no member is responding" + view.endpointProblem()));
         } else if (view.membership().isEmpty()) {
             conditions.add(Condition.of(Type.QUORUM_LOST, "no member returned the member list"));
         } else if (!quorum.held()) {
             conditions.add(Condition.of(Type.QUORUM_LOST, "quorum is lost"));
-        } else if (quorum.faultTolerance() == 0 && quorum.healthy() < quorum.voters()) {
+        } else if (quorum.faultTolerance() == 0
+                && quorum.healthy() < quorum.voters()
+                && !view.partlyObserved()) {
             conditions.add(
                     Condition.of(Type.NO_FAILURE_TOLERANCE, "the next failure loses quorum"));
         }
@@ -106,7 +141,14 @@ public final class Conditions {
         }
         conditions.replaceAll(condition -> condition.withRemedy(remedy));
         for (var member : members) {
-            if (member.state() != MemberStatus.State.HEALTHY) {
+            if (external && member.state() == MemberStatus.State.UNKNOWN) {
+                conditions.add(
+                        Condition.of(
+                                Type.MEMBER_UNREACHABLE,
+                                "the health of %s is unknown: it has never been reachable from this machine"
+                                        .formatted(member.label())));
+            } else if (member.state() != MemberStatus.State.HEALTHY
+                    && !(external && member.state() == MemberStatus.State.LEARNING)) {
                 var logs =
                         member.state() == MemberStatus.State.CRASHED && quorum.held()
                                 ? "quorate member logs %s -c %s\n"
@@ -143,6 +185,36 @@ public final class Conditions {
                         .withRemedy("quorate certs status -c " + spec.name()));
     }
 
+    /// Returns the client certificate of an external cluster, if it has a readable one.
+    public static Optional<Usable> externalCertificate(ClusterSpec spec, Instant now)
+            throws IOException {
+        var client = spec.external().flatMap(ExternalSpec::client);
+        return client.isEmpty()
+                ? Optional.empty()
+                : CertificateStatus.ofExternal(client.get().certFile(), now);
+    }
+
+    /// Warns in the last tenth of the lifetime. Owners renew earlier: kubeadm's certificates last a
+    /// year, and k3s renews its own 90 days before they expire.
+    private static Optional<Condition> expiring(ClusterSpec spec, Usable client) {
+        if (client.remaining()
+                        .compareTo(
+                                Duration.between(client.notBefore(), client.notAfter())
+                                        .dividedBy(10))
+                > 0) {
+            return Optional.empty();
+        }
+        var file = spec.external().flatMap(ExternalSpec::client).orElseThrow().certFile();
+        return Optional.of(
+                Condition.of(
+                        Type.CERTIFICATE_EXPIRING,
+                        "client certificate %s %s at %s; renew it with the tool that issued it"
+                                .formatted(
+                                        file,
+                                        client.remaining().isPositive() ? "expires" : "expired",
+                                        Text.time(client.notAfter()))));
+    }
+
     private static List<Condition> automation(
             String cluster, Suspensions suspensions, RecoveryStatus recovery) {
         var conditions = new ArrayList<Condition>();
@@ -150,8 +222,11 @@ public final class Conditions {
             conditions.add(
                     Condition.of(
                                     Type.DAEMON_NOT_RUNNING,
-                                    "the daemon is not running: no automatic repair, scheduled"
-                                            + " backups or archiving")
+                                    "the daemon is not running: no %sscheduled backups or archiving"
+                                            .formatted(
+                                                    recovery.spec().external().isPresent()
+                                                            ? ""
+                                                            : "automatic repair, "))
                             .withRemedy("quorate daemon run"));
         }
         if (suspensions.pause().isPresent()) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
@@ -18,8 +19,8 @@ import java.util.Set;
 /// respond.
 ///
 /// @param role `leader`, `follower` or `learner`; empty if no member returned the member list
-/// @param problem the cause of an exit according to the member's log, or why its host could not be
-///   inspected
+/// @param problem the cause of an exit according to the member's log, or why its host or endpoint
+///   could not be reached
 /// @param lag the number of Raft entries by which the member trails the most advanced voter
 public record MemberStatus(
         String name,
@@ -78,7 +79,9 @@ public record MemberStatus(
             Optional<HostView> host,
             Set<String> stopped) {
         var identity = host.flatMap(HostView::identity);
-        var response = host.flatMap(HostView::answered);
+        var external = member.flatMap(MemberView::external);
+        var response =
+                host.flatMap(HostView::answered).or(() -> member.flatMap(MemberView::answered));
         // A learner has no name in the member list until it has caught up.
         var name =
                 member.map(listed -> listed.member().name())
@@ -96,15 +99,24 @@ public record MemberStatus(
                 member.map(listed -> role(listed, view)),
                 refine(observed, response, stopped.contains(name), view.quorum().held()),
                 response.map(Answered::version),
-                host.map(each -> each.spec().clientUrl()),
-                host.map(each -> each.spec().peerUrl()),
+                host.map(each -> each.spec().clientUrl())
+                        .or(() -> external.map(at -> at.url().toString())),
+                host.map(each -> each.spec().peerUrl())
+                        .or(() ->
+                                member.filter(_ -> view.hosts().isEmpty())
+                                        .flatMap(listed ->
+                                                listed.member().peerUrls().stream().findFirst())),
                 response.map(Answered::dbSize),
                 response.map(Answered::dbSizeInUse),
                 response.map(Answered::raftTerm),
                 response.map(Answered::raftIndex),
                 response.map(Answered::appliedIndex),
                 response.map(Answered::alarms).orElse(List.of()),
-                host.flatMap(HostView::exitCause).map(HostView.ExitCause::text),
+                host.flatMap(HostView::exitCause)
+                        .map(HostView.ExitCause::text)
+                        .or(() ->
+                                external.filter(_ -> response.isEmpty())
+                                        .map(EndpointView::problem)),
                 response.map(answer -> Math.max(0, view.appliedIndexMax() - answer.appliedIndex())),
                 host.flatMap(HostView::runningSince)
                         .map(start -> Duration.between(start, view.at())));

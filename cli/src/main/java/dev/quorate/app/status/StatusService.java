@@ -11,7 +11,9 @@ import dev.quorate.app.certs.RenewalPlan;
 import dev.quorate.app.certs.TlsEndpoint;
 import dev.quorate.app.status.Conditions.Diagnosis;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.CertificateStatus;
+import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
@@ -59,11 +61,17 @@ public record StatusService(AppContext app) {
         AppContext.requireNotDestroyed(cluster);
         var indexes = cluster.state().appliedIndexes();
         var view = cluster.observe(timeout);
-        var expiry = CertificateStatus.earliestExpiry(cluster.pki());
+        var expiry =
+                cluster.isExternal()
+                        ? Conditions.externalCertificate(cluster.spec(), view.at())
+                                .map(Usable::notAfter)
+                        : CertificateStatus.earliestExpiry(cluster.pki());
         var operation = cluster.state().locks().holder(Role.OPERATION);
         // A diagnosis reads the whole journal, so it is skipped while all members are healthy.
         var diagnosis =
-                Conditions.availability(cluster.spec(), view, Diagnosis.NONE).isEmpty()
+                cluster.isExternal()
+                                || Conditions.availability(cluster.spec(), view, Diagnosis.NONE)
+                                        .isEmpty()
                         ? Diagnosis.NONE
                         : diagnose(
                                 cluster,
@@ -84,7 +92,7 @@ public record StatusService(AppContext app) {
         var quorum = view.quorum();
         return new ClusterStatus(
                 cluster.name(),
-                "managed",
+                cluster.isExternal() ? "external" : "managed",
                 health != Health.UNKNOWN,
                 view.membership().map(list -> "%016x".formatted(list.clusterId())).orElse(""),
                 lineage(cluster, view),
@@ -172,7 +180,12 @@ public record StatusService(AppContext app) {
         var reported = view.membership().map(Membership::clusterId);
         var clusterId = reported.isPresent() ? reported : recordedClusterId(cluster);
         var incarnation = cluster.record().incarnation();
-        return clusterId.map(id -> LineageId.of(id, incarnation).text());
+        var first = clusterId.map(id -> LineageId.of(id, incarnation));
+        // After a rollback, the cluster has the same ID but a later lineage.
+        return CurrentLineage.read(cluster.state())
+                .map(CurrentLineage::lineage)
+                .filter(last -> first.isEmpty() || last.startsWith(first.get().clusterId()))
+                .or(() -> first.map(LineageId::text));
     }
 
     private static Optional<Long> recordedClusterId(Cluster cluster)
@@ -204,7 +217,11 @@ public record StatusService(AppContext app) {
         for (var name : app.stateDirectory().clusters()) {
             try (var cluster = app.clusters().open(name)) {
                 var state = cluster.record().state();
-                var version = Optional.of(cluster.spec().version().toString());
+                var version =
+                        Optional.of(
+                                cluster.isExternal()
+                                        ? "unknown"
+                                        : cluster.spec().version().toString());
                 if (state != State.DESTROYED) {
                     var status = status(cluster, LIST_PROBE_TIMEOUT);
                     clusters.add(
@@ -213,13 +230,17 @@ public record StatusService(AppContext app) {
                                     state == State.ACTIVE ? status.health().name() : state.name(),
                                     Optional.of(status.members().size())
                                             .filter(_ -> !status.clusterId().isEmpty()),
-                                    version,
+                                    Optional.of(status.etcdVersion()),
                                     Optional.of(status.revision())
                                             .filter(_ -> status.reachable())));
                 } else if (includeDestroyed) {
                     clusters.add(
                             new ClusterSummary(
-                                    name, state.name(), Optional.of(0), version, Optional.empty()));
+                                    name,
+                                    cluster.isExternal() ? "FORGOTTEN" : state.name(),
+                                    Optional.of(0).filter(_ -> !cluster.isExternal()),
+                                    version,
+                                    Optional.empty()));
                 }
             } catch (OperatorException | IOException e) {
                 warnUnreadable(progress, name, e);

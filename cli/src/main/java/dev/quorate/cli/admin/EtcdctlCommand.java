@@ -39,7 +39,7 @@ public final class EtcdctlCommand extends BaseCommand {
         var command = new ArrayList<String>();
         ProcessBuilder etcdctl;
         try (var cluster = app().open(option.name)) {
-            var binaries = app().binaries(cluster.spec().version(), terminal);
+            var binaries = new ClusterService(app()).binaries(cluster, terminal);
             command.add(binaries.verified(EtcdBinary.ETCDCTL).toString());
             command.addAll(arguments);
             etcdctl = new ProcessBuilder(command).inheritIO();

@@ -55,7 +55,7 @@ public final class CertsIssueCommand extends BaseCommand {
                     "NAME: '%s' is reserved for Quorate's client certificate; renew it with 'quorate certs renew'"
                             .formatted(name));
         }
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             var issued =
                     new CertificateService(app())
                             .issue(cluster, name, out, waiting.lockTimeout(), caller());

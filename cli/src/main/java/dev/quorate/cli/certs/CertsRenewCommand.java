@@ -54,7 +54,7 @@ public final class CertsRenewCommand extends BaseCommand {
         var request =
                 new CertificateService.RenewalRequest(
                         member, all, change.lockTimeout(), change.timeout);
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             var planned =
                     change.dryRun
                             ? service.preview(cluster, request)

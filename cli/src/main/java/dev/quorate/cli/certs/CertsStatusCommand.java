@@ -50,7 +50,7 @@ public final class CertsStatusCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = app().open(option.name)) {
+        try (var cluster = app().openManaged(option.name)) {
             var report = new CertificateService(app()).status(cluster, deadline);
             terminal.print(report, output.format, this::printText);
             var problems =

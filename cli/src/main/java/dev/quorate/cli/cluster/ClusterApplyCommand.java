@@ -1,6 +1,7 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
+import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.Terminal;
@@ -25,7 +26,8 @@ import java.util.List;
             "Starts stopped members, replaces members that lost their data, and scales to the"
                     + " spec's member count. Use it to bring a cluster up after a power failure.",
             "Members are not restarted when etcd flags change. The command lists them and exits"
-                    + " with code 3."
+                    + " with code 3.",
+            "For an adopted cluster, -f changes the backup and connection settings."
         },
         footer = {
             "  quorate cluster apply -c prod",
@@ -45,6 +47,15 @@ public final class ClusterApplyCommand extends ChangeCommand {
     public Integer call() throws IOException, InterruptedException {
         var service = new ClusterService(app());
         try (var cluster = app().open(option.required())) {
+            if (cluster.isExternal()) {
+                return new AdoptionFlow(
+                                new AdoptionService(app()),
+                                terminal(),
+                                change,
+                                output.format,
+                                caller())
+                        .apply(cluster, file);
+            }
             awaitReady(cluster);
             var plan = service.planApply(cluster, file, terminal());
             execute(plan, prompt("Apply"), subject(cluster) + " reconciled");

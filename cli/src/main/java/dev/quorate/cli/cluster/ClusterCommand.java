@@ -7,8 +7,12 @@ import picocli.CommandLine.Command;
 /// Groups the `quorate cluster` commands.
 @Command(
         name = "cluster",
-        description = "Create, inspect, change and destroy clusters",
+        description = "Adopt, create, inspect, change and destroy clusters",
         footerHeading = "%nExamples:%n",
-        footer = {"  quorate cluster create dev --local 3", "  quorate cluster status prod"},
+        footer = {
+            "  quorate cluster adopt prod --discover",
+            "  quorate cluster create dev --local 3",
+            "  quorate cluster status prod"
+        },
         mixinStandardHelpOptions = true)
 public final class ClusterCommand extends CommandGroup {}

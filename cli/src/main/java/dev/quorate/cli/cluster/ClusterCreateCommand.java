@@ -1,6 +1,7 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
+import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.PlanView;
@@ -26,19 +27,24 @@ import java.util.Optional;
             "Create a cluster",
             "Downloads etcd if needed, issues TLS certificates, starts the members and waits until"
                     + " each one serves a linearizable read. Does not ask for confirmation. If the"
-                    + " command is interrupted, run it again to resume."
+                    + " command is interrupted, run it again to resume.",
+            "A spec with an `external` section adopts an existing cluster instead, like `cluster"
+                    + " adopt`."
         },
         footer = {
             "  quorate cluster create dev --local 3",
             "  quorate cluster create prod -f prod.yaml --dry-run",
-            "  quorate cluster create prod -f prod.yaml"
+            "  quorate cluster create -f prod.yaml"
         })
 public final class ClusterCreateCommand extends ChangeCommand {
 
     @Parameters(
             paramLabel = "NAME",
-            description = "Cluster name: up to 57 lowercase letters, digits and hyphens.")
-    private String name = "";
+            arity = "0..1",
+            description =
+                    "Cluster name: up to 57 lowercase letters, digits and hyphens. Optional with"
+                            + " -f.")
+    private @Nullable String name;
 
     @ArgGroup(exclusive = true, multiplicity = "1")
     private Source source = new Source();
@@ -67,7 +73,15 @@ public final class ClusterCreateCommand extends ChangeCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         var creator = new ClusterCreator(app());
-        var plan = creator.plan(request(), change.lockTimeout(), terminal);
+        var request = request(creator);
+        var external = request.file().filter(read -> read.external().isPresent());
+        if (external.isPresent()) {
+            return new AdoptionFlow(
+                            new AdoptionService(app()), terminal, change, output.format, caller())
+                    .adopt(external.get(), Optional.empty(), false);
+        }
+        var name = request.name();
+        var plan = creator.plan(request, change.lockTimeout(), terminal);
         if (change.dryRun) {
             var dryRun = creator.dryRun(plan);
             var summary =
@@ -93,16 +107,32 @@ public final class ClusterCreateCommand extends ChangeCommand {
         return ExitCode.DONE;
     }
 
-    private ClusterCreator.Request request() {
+    private ClusterCreator.Request request(ClusterCreator creator)
+            throws IOException, InterruptedException {
+        if (name != null) {
+            checkName(name);
+        }
+        if (source.file != null) {
+            var read = creator.read(name, source.file, terminal());
+            checkName(read.name());
+            return new ClusterCreator.Request(read.name(), Optional.of(read), 0, Optional.empty());
+        }
+        if (name == null) {
+            throw usageError("--local requires NAME");
+        }
+        return new ClusterCreator.Request(
+                name,
+                Optional.empty(),
+                source.local,
+                Optional.ofNullable(version)
+                        .map(text -> EtcdVersionOption.parse(text, spec.commandLine())));
+    }
+
+    private void checkName(String given) {
         try {
-            DnsLabel.ofNewCluster(name);
+            DnsLabel.ofNewCluster(given);
         } catch (IllegalArgumentException malformed) {
             throw usageError("NAME: " + malformed.getMessage());
         }
-        var localVersion =
-                Optional.ofNullable(source.file == null ? version : null)
-                        .map(text -> EtcdVersionOption.parse(text, spec.commandLine()));
-        return new ClusterCreator.Request(
-                name, Optional.ofNullable(source.file), source.local, localVersion);
     }
 }

@@ -43,7 +43,7 @@ public final class ClusterDestroyCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = app().open(option.or(name).required())) {
+        try (var cluster = app().openManaged(option.or(name).required())) {
             if (cluster.record().state() == State.DESTROYED) {
                 var result =
                         new ChangeResult(

@@ -41,7 +41,7 @@ public final class ClusterPauseCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = app().open(option.or(name).required())) {
+        try (var cluster = app().openManaged(option.or(name).required())) {
             return execute(new PauseService(app()).planPause(cluster, reason, caller()));
         }
     }

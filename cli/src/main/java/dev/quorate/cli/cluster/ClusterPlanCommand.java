@@ -1,9 +1,11 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.app.AppContext;
+import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.PlanView;
+import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -45,6 +47,17 @@ public final class ClusterPlanCommand extends BaseCommand {
         var terminal = terminal();
         var service = new ClusterService(app());
         try (var cluster = app().open(option.or(name).name)) {
+            if (cluster.isExternal()) {
+                var dryRun = new ChangeOptions();
+                dryRun.dryRun = true;
+                return new AdoptionFlow(
+                                new AdoptionService(app()),
+                                terminal,
+                                dryRun,
+                                output.format,
+                                caller())
+                        .apply(cluster, file);
+            }
             AppContext.requireNotDestroyed(cluster);
             var plan = service.planApply(cluster, file, terminal);
             PlanView.printDryRun(terminal, plan, output.format);

@@ -38,7 +38,7 @@ public final class ClusterScaleCommand extends ChangeCommand {
                     "N must be 1, 3, 5 or 7, not %d (an even number adds no fault tolerance)"
                             .formatted(voters));
         }
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
             var plan = new ClusterService(app()).planScale(cluster, voters);
             return execute(

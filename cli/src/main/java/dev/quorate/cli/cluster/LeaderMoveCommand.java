@@ -32,7 +32,7 @@ public final class LeaderMoveCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
             return execute(
                     new ClusterService(app()).planLeaderMove(cluster, member),

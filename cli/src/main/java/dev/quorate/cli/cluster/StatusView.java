@@ -41,7 +41,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                 "%s (etcd %s, %s%s)"
                         .formatted(
                                 status.name(),
-                                status.spec().version(),
+                                status.etcdVersion(),
                                 status.mode(),
                                 wide && !status.clusterId().isEmpty()
                                         ? ", ID " + status.clusterId()
@@ -127,8 +127,15 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                         .findFirst()
                         .map(member -> "leader " + member.label())
                         .orElse("no leader");
-        return "%d/%d healthy, %d required, %s%s"
+        var lowerBound =
+                quorum.healthy() > 0
+                        && quorum.healthy() < quorum.voters()
+                        && status.conditions().stream()
+                                .anyMatch(condition ->
+                                        condition.type() == Condition.Type.MEMBER_UNREACHABLE);
+        return "%s%d/%d healthy, %d required, %s%s"
                 .formatted(
+                        lowerBound ? "at least " : "",
                         quorum.healthy(),
                         quorum.voters(),
                         quorum.required(),
@@ -143,12 +150,14 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                 .flatMap(member -> member.dbSize().stream())
                 .max(Comparator.naturalOrder())
                 .map(size ->
-                        "%s of %s (%d%%), revision %d"
-                                .formatted(
-                                        Text.size(size),
-                                        Text.size(quota),
-                                        size * 100 / quota,
-                                        status.revision()))
+                        status.spec().external().isPresent()
+                                ? "%s, revision %d".formatted(Text.size(size), status.revision())
+                                : "%s of %s (%d%%), revision %d"
+                                        .formatted(
+                                                Text.size(size),
+                                                Text.size(quota),
+                                                size * 100 / quota,
+                                                status.revision()))
                 .orElse("unknown");
     }
 

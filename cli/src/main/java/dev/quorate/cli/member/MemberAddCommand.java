@@ -34,7 +34,7 @@ public final class MemberAddCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
             var plan = new MemberService(app()).planAdd(cluster, host, terminal());
             execute(plan, prompt("Add a member"), "Member added");

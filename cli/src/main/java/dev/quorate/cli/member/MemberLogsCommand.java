@@ -39,7 +39,7 @@ public final class MemberLogsCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().open(option.name)) {
+        try (var cluster = app().openManaged(option.name)) {
             new MemberService(app()).logs(cluster, member, lines).forEach(terminal()::data);
         }
         return ExitCode.DONE;

@@ -53,7 +53,7 @@ public final class MemberMaintenanceCommand extends ChangeCommand {
                 && (duration.isZero() || duration.compareTo(Duration.ofDays(30)) > 0)) {
             throw usageError("--for must be more than 0s and at most 30d");
         }
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             return execute(
                     new PauseService(app()).planMaintenance(cluster, member, duration, caller()));
         }

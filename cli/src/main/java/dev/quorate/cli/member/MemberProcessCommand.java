@@ -39,7 +39,7 @@ abstract class MemberProcessCommand extends ChangeCommand {
             Optional<String> overrideReason,
             Confirmation confirmation)
             throws IOException, InterruptedException {
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
             var plan = new MemberService(app()).plan(cluster, action, members, overrideReason);
             return execute(plan, confirmation, subject(cluster));

@@ -31,7 +31,7 @@ public final class MemberPromoteCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
             var plan = new MemberService(app()).planPromote(cluster, member);
             return execute(

@@ -42,7 +42,7 @@ public final class MemberReplaceCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
             var plan = new MemberService(app()).planReplace(cluster, member, host);
             return execute(

@@ -30,7 +30,7 @@ public final class QuarantineListCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = app().open(option.name)) {
+        try (var cluster = app().openManaged(option.name)) {
             terminal()
                     .print(
                             new Items<>(new QuarantineService(app()).list(cluster)),

@@ -53,7 +53,7 @@ public final class QuarantinePurgeCommand extends BaseCommand {
     public Integer call() throws IOException {
         var terminal = terminal();
         var service = new QuarantineService(app());
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = app().openManaged(option.required())) {
             var plan = service.planPurge(cluster, host, name);
             if (change.dryRun) {
                 terminal.data("Would delete %s on %s. Nothing was changed.".formatted(name, host));

@@ -69,7 +69,7 @@ public final class ClusterCollector implements ReconcileListener {
     @Override
     public void observed(ClusterSpec spec, ClusterView view, Duration took) {
         probeDurations.add(took);
-        var read = due() ? readCertificates() : certificates();
+        var read = due() ? readCertificates(spec) : certificates();
         synchronized (this) {
             probe = Optional.of(new ClusterSample.Probe(spec, view));
             certificates = read;
@@ -86,12 +86,15 @@ public final class ClusterCollector implements ReconcileListener {
     }
 
     /// Runs on the reconcile thread, so that a scrape never waits for it.
-    private List<Usable> readCertificates() {
+    private List<Usable> readCertificates(ClusterSpec spec) {
         var now = clock.instant();
         synchronized (this) {
             certificatesRead = System.nanoTime();
         }
         try {
+            if (spec.external().isPresent()) {
+                return Conditions.externalCertificate(spec, now).stream().toList();
+            }
             return CertificateStatus.of(ClusterPki.open(state.pki()), now).stream()
                     .filter(Usable.class::isInstance)
                     .map(Usable.class::cast)

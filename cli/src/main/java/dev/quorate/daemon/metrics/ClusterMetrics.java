@@ -48,11 +48,7 @@ final class ClusterMetrics {
                     gauge(
                             "quorate_cluster_up",
                             "1 if at least one member responds",
-                            probe ->
-                                    probe.view().hosts().stream()
-                                                    .anyMatch(at -> at.answered().isPresent())
-                                            ? 1
-                                            : 0),
+                            probe -> probe.view().answers().isEmpty() ? 0 : 1),
                     gauge(
                             "quorate_cluster_has_quorum",
                             "1 if a majority of voters serve linearizable reads",
@@ -64,11 +60,15 @@ final class ClusterMetrics {
                     gauge(
                             "quorate_cluster_failure_tolerance",
                             "Number of voters that can fail without loss of quorum; negative if"
-                                    + " quorum is lost",
+                                + " quorum is lost; omitted if a voter of an external cluster has"
+                                + " never been reachable",
+                            sample ->
+                                    sample.probe().filter(probe -> !probe.view().partlyObserved()),
                             probe -> probe.view().quorum().faultTolerance()),
                     gauge(
                             "quorate_cluster_members_desired",
-                            "Number of voters in the spec",
+                            "Number of voters in the spec of a managed cluster",
+                            ClusterMetrics::managed,
                             probe -> probe.spec().members()),
                     new MetricFamily<>(
                             "quorate_cluster_members",
@@ -84,7 +84,8 @@ final class ClusterMetrics {
                             probe -> probe.view().revision()),
                     gauge(
                             "quorate_cluster_db_quota_bytes",
-                            "Database size at which etcd rejects writes",
+                            "Database size at which a managed cluster rejects writes",
+                            ClusterMetrics::managed,
                             probe -> probe.spec().etcd().quotaBytes()),
                     gauge(
                             "quorate_cluster_probe_timestamp_seconds",
@@ -108,8 +109,13 @@ final class ClusterMetrics {
                                                     sample.cluster()))),
                     member(
                             "quorate_member_healthy",
-                            "1 if the member serves linearizable reads",
-                            (_, member) -> Stream.of(member.healthy() ? 1.0 : 0.0)),
+                            "1 if the member serves linearizable reads; omitted for a member of an"
+                                    + " external cluster that has never been reachable",
+                            (probe, member) ->
+                                    probe.spec().external().isPresent()
+                                                    && member.state() == MemberView.State.UNKNOWN
+                                            ? Stream.empty()
+                                            : Stream.of(member.healthy() ? 1.0 : 0.0)),
                     member(
                             "quorate_member_raft_lag_entries",
                             "Applied Raft entries by which the member trails the most advanced"
@@ -177,7 +183,10 @@ final class ClusterMetrics {
                     gauge(
                             "quorate_auto_repair_enabled",
                             "1 if automatic repair is enabled, 0 after `cluster pause`",
-                            sample -> sample.stored().suspensions(),
+                            sample ->
+                                    sample.stored()
+                                            .suspensions()
+                                            .filter(_ -> sample.probe().equals(managed(sample))),
                             suspensions -> suspensions.pause().isEmpty() ? 1 : 0),
                     new MetricFamily<>(
                             "quorate_auto_repair_blocked",
@@ -200,6 +209,10 @@ final class ClusterMetrics {
                                                                             code)))));
 
     private ClusterMetrics() {}
+
+    private static Optional<Probe> managed(ClusterSample sample) {
+        return sample.probe().filter(probe -> probe.spec().external().isEmpty());
+    }
 
     static double seconds(Instant at) {
         return at.toEpochMilli() / MILLISECONDS;

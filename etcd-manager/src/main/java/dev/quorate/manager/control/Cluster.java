@@ -7,6 +7,7 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
@@ -14,7 +15,10 @@ import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ExpectedOwner;
+import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Intent;
@@ -22,6 +26,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RollbackDetector;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -44,7 +49,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// An open handle to a managed cluster, with everything needed to observe and change it.
+/// An open handle to a cluster, with everything needed to observe it and, if it is managed, to
+/// change it.
 public final class Cluster implements AutoCloseable {
     private static final int PROBES_MAX = 16;
 
@@ -56,6 +62,9 @@ public final class Cluster implements AutoCloseable {
     private final Clock clock;
     private final ClusterContext context;
 
+    /// The connection settings of an external cluster at the time it was opened.
+    private final Optional<ExternalSpec> external;
+
     /// The cluster's external dependencies, either real or simulated.
     public record ClusterPorts(Etcd etcd, Host hosts, FanOut fanOut, Clock clock) {}
 
@@ -64,7 +73,9 @@ public final class Cluster implements AutoCloseable {
             FileClusterState state,
             ClusterPki pki,
             LocalHost hosts,
-            ClusterPorts ports) {
+            ClusterPorts ports,
+            Optional<ExternalSpec> external) {
+        this.external = external;
         this.stateDirectory = stateDirectory;
         this.state = state;
         this.pki = pki;
@@ -74,7 +85,7 @@ public final class Cluster implements AutoCloseable {
         var known =
                 new SpecCache(
                         state.specFile(),
-                        file -> new SpecReader(stateDirectory.store()).readStored(file).orThrow());
+                        _ -> readSpec(stateDirectory, state, external.isPresent()));
         this.context =
                 new ClusterContext(
                         state,
@@ -96,6 +107,26 @@ public final class Cluster implements AutoCloseable {
                         clock);
     }
 
+    /// Refuses a spec file that was edited to change the mode, so that Quorate never takes over an
+    /// external cluster.
+    private static ClusterSpec readSpec(
+            StateDirectory directory, FileClusterState state, boolean external) {
+        var spec = new SpecReader(directory.store()).readStored(state.specFile()).orThrow();
+        if (spec.external().isPresent() != external) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.SPEC_NOT_APPLICABLE,
+                    "cluster \"%s\" is %s, but %s says otherwise"
+                            .formatted(
+                                    state.name(),
+                                    external ? "external" : "managed",
+                                    state.specFile()),
+                    "Nothing was changed.",
+                    "undo the changes to " + state.specFile());
+        }
+        return spec;
+    }
+
     /// A request to run an operation.
     ///
     /// @param command the command line, shown to others who find the cluster locked
@@ -108,10 +139,17 @@ public final class Cluster implements AutoCloseable {
             throws IOException {
         var pki = ClusterPki.open(state.pki());
         var hosts = new LocalHost(stateDirectory.root(), clock);
+        var external =
+                state.record().external()
+                        ? readSpec(stateDirectory, state, true).external()
+                        : Optional.<ExternalSpec>empty();
         var ports =
                 new ClusterPorts(
-                        new GrpcEtcd(tls(pki)), hosts, FanOut.threads(PROBES_MAX), Clock.of(clock));
-        return new Cluster(stateDirectory, state, pki, hosts, ports);
+                        new GrpcEtcd(credentials(pki, external)),
+                        hosts,
+                        FanOut.threads(PROBES_MAX),
+                        Clock.of(clock));
+        return new Cluster(stateDirectory, state, pki, hosts, ports, external);
     }
 
     /// Opens a cluster with the given external dependencies.
@@ -123,7 +161,8 @@ public final class Cluster implements AutoCloseable {
                 state,
                 ClusterPki.open(state.pki()),
                 new LocalHost(stateDirectory.root(), ports.clock()),
-                ports);
+                ports,
+                Optional.empty());
     }
 
     /// Returns the client certificate that Quorate uses to connect to the members.
@@ -131,6 +170,61 @@ public final class Cluster implements AutoCloseable {
         var pair = pki.client(ClusterPki.OWN_CLIENT);
         return ClientCredentials.mutualTls(
                 pair.trustedFile(), pair.certificateFile(), pair.keyFile());
+    }
+
+    private static ClientCredentials credentials(ClusterPki pki, Optional<ExternalSpec> external) {
+        return external.map(ClientCredentials::of).orElseGet(() -> tls(pki));
+    }
+
+    /// Returns the credentials with which Quorate connects to the members.
+    public ClientCredentials credentials() {
+        return credentials(pki, external);
+    }
+
+    /// Returns whether Quorate only backs up this cluster and does not manage it.
+    public boolean isExternal() {
+        return external.isPresent();
+    }
+
+    /// Returns whether this handle uses the endpoints and credentials of the spec.
+    boolean connectsAsIn(ClusterSpec spec) {
+        return spec.external().equals(external);
+    }
+
+    /// @throws OperatorException [Failure#REFUSED] if the cluster is external
+    public void requireManaged() {
+        if (external.isPresent()) {
+            var installation = external.get().installation();
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.CLUSTER_EXTERNAL,
+                    "cluster \"%s\" is external: Quorate backs it up, but %s manages its members and certificates"
+                            .formatted(
+                                    name(),
+                                    installation == ExternalSpec.Installation.OTHER
+                                            ? "its owner"
+                                            : "its owner (" + installation.label() + ")"),
+                    "Nothing was changed.",
+                    "quorate dr runbook -c %1$s  # how to repair or restore it\nquorate cluster forget %1$s  # stop backing it up"
+                            .formatted(name()));
+        }
+    }
+
+    /// Returns the client endpoints to try, without contacting the cluster. Some may be down or
+    /// unused.
+    public List<Endpoint> endpoints() throws IOException {
+        return external.isEmpty()
+                ? spec().hosts().stream().map(Observer::endpoint).toList()
+                : ExternalObserver.trusted(external.get().endpoints(), knownMembers())
+                        .map(Endpoint::of)
+                        .toList();
+    }
+
+    /// Returns the members of an external cluster as last observed.
+    public KnownMembers knownMembers() throws IOException {
+        return external.isEmpty()
+                ? KnownMembers.NONE
+                : state.knownMembers().ifFrom(external.get().endpoints());
     }
 
     /// Returns the daemon that currently runs for this state directory, if any.
@@ -196,6 +290,9 @@ public final class Cluster implements AutoCloseable {
     /// Observes the cluster using a different spec than the stored one.
     public ClusterView observe(ClusterSpec spec, Duration deadline)
             throws IOException, InterruptedException {
+        if (external.isPresent()) {
+            return observe(external.get(), deadline);
+        }
         // Read the indexes first. Progress recorded during the observation would look like a
         // rollback.
         var seen = state.appliedIndexes();
@@ -205,13 +302,28 @@ public final class Cluster implements AutoCloseable {
                 ConditionTracker.conditions(state));
     }
 
+    private ClusterView observe(ExternalSpec spec, Duration deadline)
+            throws IOException, InterruptedException {
+        var observer = new ExternalObserver(etcd, spec.endpoints(), clock, context.fanOut());
+        var known = knownMembers();
+        var view = observer.observe(known, deadline);
+        var updated = observer.update(known, view);
+        if (!updated.equals(known) && state.writable()) {
+            state.write(updated);
+        }
+        return view;
+    }
+
+    /// Returns the context for operations, which exists only for a managed cluster.
     public ClusterContext context() {
+        requireManaged();
         return context;
     }
 
     /// Previews the steps that this intent would take now.
     public PlanPreview preview(Intent intent, ClusterSpec wanted)
             throws IOException, InterruptedException {
+        requireManaged();
         var now = clock.instant();
         var seen = state.appliedIndexes();
         var view = context.observer(wanted).observe(wanted, owner(), ProbeTimeout.NORMAL);
@@ -300,7 +412,7 @@ public final class Cluster implements AutoCloseable {
             Optional<RestoredData> restoredData,
             OperationListener listener)
             throws IOException, InterruptedException {
-        return context.run(request, lock, binaries, restoredData, listener);
+        return context().run(request, lock, binaries, restoredData, listener);
     }
 
     @Override

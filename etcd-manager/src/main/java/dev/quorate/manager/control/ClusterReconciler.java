@@ -39,7 +39,7 @@ import java.util.function.LongSupplier;
 
 /// Monitors one cluster and repairs it automatically. When action is needed, it takes the cluster
 /// lock and runs an operation like any command. It holds no lock between rounds.
-public final class ClusterReconciler implements AutoCloseable {
+public final class ClusterReconciler implements ClusterMonitor {
     /// The user name recorded for the daemon's operations.
     public static final String USER = "daemon";
 
@@ -128,9 +128,7 @@ public final class ClusterReconciler implements AutoCloseable {
                 EventRecorder.of(context.state(), watch.listener()));
     }
 
-    /// Observes the cluster once and acts on the result.
-    ///
-    /// @return the delay before the next round
+    @Override
     public Duration round() throws IOException, InterruptedException {
         watch.check();
         var state = cluster.record().state();
@@ -200,7 +198,7 @@ public final class ClusterReconciler implements AutoCloseable {
         return backoff.activeError(backoffKey, tracker.conditions());
     }
 
-    /// Records an error that aborted a round.
+    @Override
     public void report(OperatorException problem) throws IOException {
         events.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
     }

@@ -5,10 +5,12 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
@@ -261,6 +263,84 @@ public final class ClusterRegistry {
             }
             return Cluster.open(stateDirectory, record(spec, origin, caDirectory), clock);
         }
+    }
+
+    /// Registers an external cluster. If it was adopted before, it keeps its signing key and
+    /// continues its backups.
+    ///
+    /// @param password stored in [FileClusterState#passwordFile]
+    public Cluster adopt(ClusterSpec spec, Optional<String> password) throws IOException {
+        try (var _ = stateDirectory.lock()) {
+            requireAdoptable(spec);
+            var before = adoptedBefore(spec.name());
+            var known = stateDirectory.cluster(spec.name());
+            if (known.isPresent() && before.isEmpty()) {
+                stateDirectory.retire(spec.name(), known.get().record().uid());
+            }
+            var state = stateDirectory.newCluster(spec.name());
+            ClusterPki.createSigner(state.pki());
+            if (password.isPresent()) {
+                DurableFiles.replace(
+                        state.passwordFile(), password.get().getBytes(StandardCharsets.UTF_8));
+            }
+            DurableFiles.replace(
+                    state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
+            state.write(KnownMembers.NONE);
+            state.write(
+                    before.map(record -> record.in(State.ACTIVE))
+                            .orElseGet(() ->
+                                    new ClusterRecord(
+                                            ClusterRecord.FORMAT,
+                                            spec.name(),
+                                            UUID.randomUUID().toString(),
+                                            incarnation(spec.name()),
+                                            clock.instant(),
+                                            State.ACTIVE,
+                                            "",
+                                            true)));
+            return Cluster.open(stateDirectory, state, clock);
+        }
+    }
+
+    /// Returns the record of the external cluster with this name, even if it was forgotten.
+    public Optional<ClusterRecord> adoptedBefore(String name) throws IOException {
+        var known = stateDirectory.cluster(name);
+        return known.isEmpty()
+                ? Optional.empty()
+                : Optional.of(known.get().record()).filter(ClusterRecord::external);
+    }
+
+    /// Chooses the backup directory for an adoption that names no store: the one of an earlier
+    /// adoption, or an unused one.
+    public ClusterSpec withDefaultStore(ClusterSpec spec) throws IOException {
+        if (adoptedBefore(spec.name()).isEmpty()) {
+            return withUnusedStore(spec);
+        }
+        var stored =
+                new SpecReader(stateDirectory.store())
+                        .readStored(stateDirectory.clusterDirectory(spec.name()).specFile());
+        return stored instanceof SpecResult.Valid(var before)
+                ? keepingAssignedStore(spec, before)
+                : spec;
+    }
+
+    /// Checks that the name is unused. Repeating an adoption is allowed, so that an interrupted one
+    /// can be completed.
+    public void requireAdoptable(ClusterSpec spec) throws IOException {
+        if (stateDirectory.cluster(spec.name()).isEmpty()
+                || spec(spec.name()).filter(stored -> !stored.equals(spec)).isEmpty()) {
+            return;
+        }
+        throw adoptedBefore(spec.name()).isEmpty()
+                ? exists(spec.name())
+                : new OperatorException(
+                        Failure.REFUSED,
+                        ErrorCode.CLUSTER_EXISTS,
+                        "cluster \"%s\" is already adopted with different settings"
+                                .formatted(spec.name()),
+                        "Nothing was changed.",
+                        "quorate cluster forget %s  # keeps the backups; then adopt it again with the new settings"
+                                .formatted(spec.name()));
     }
 
     /// Returns a real path relative to a directory, or empty if it is outside.

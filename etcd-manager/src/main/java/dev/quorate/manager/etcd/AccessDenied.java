@@ -25,6 +25,17 @@ public final class AccessDenied {
                 remedy(cluster));
     }
 
+    /// Like [#of], for an external cluster, whose users Quorate does not manage.
+    public static OperatorException ofExternal(String cluster, String etcdError, String unchanged) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.ETCD_DENIED,
+                "etcd denied access to cluster \"%s\": %s".formatted(cluster, etcdError),
+                unchanged,
+                "set external.auth to a user with the root role in a copy of the spec\nquorate cluster apply -c %s -f COPY"
+                        .formatted(cluster));
+    }
+
     /// Returns the commands that grant Quorate's user the `root` role.
     public static String remedy(String cluster) {
         var etcdctl = "quorate etcdctl -c %s -- --user root user ".formatted(cluster);

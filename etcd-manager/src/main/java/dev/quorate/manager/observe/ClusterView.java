@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// An immutable observation of a cluster.
 ///
@@ -22,18 +23,21 @@ import java.util.TreeSet;
 /// @param hosts the hosts in the order of the spec
 /// @param members the members with their hosts, in the order of the member list; derived from the
 ///   other components and cached
+/// @param endpoints the probed URLs of an external cluster, which has no hosts
 public record ClusterView(
         Instant at,
         Optional<Membership> membership,
         List<HostView> hosts,
-        List<MemberView> members) {
+        List<MemberView> members,
+        List<EndpointView> endpoints) {
     public ClusterView {
         hosts = List.copyOf(hosts);
         members = List.copyOf(members);
+        endpoints = List.copyOf(endpoints);
     }
 
     public ClusterView(Instant at, Optional<Membership> membership, List<HostView> hosts) {
-        this(at, membership, hosts, members(membership, hosts));
+        this(at, membership, hosts, members(membership, hosts), List.of());
     }
 
     private static List<MemberView> members(Optional<Membership> membership, List<HostView> hosts) {
@@ -45,7 +49,7 @@ public record ClusterView(
             var seen = new MemberView(member, hostOf(member, hosts));
             members.add(
                     seen.state() == State.LOST && dataOnAnotherHost(seen, hosts)
-                            ? new MemberView(member, seen.host(), State.UNKNOWN)
+                            ? new MemberView(member, seen.host(), State.UNKNOWN, Optional.empty())
                             : seen);
         }
         return members;
@@ -115,20 +119,35 @@ public record ClusterView(
                 .orElse(0);
     }
 
+    /// Returns the status of every endpoint that responded, even if there is no member list.
+    public List<Answered> answers() {
+        return Stream.concat(
+                        hosts.stream().map(HostView::answered),
+                        endpoints.stream().map(EndpointView::answered))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    /// Returns why the first endpoint of an external cluster did not respond, after a colon, or an
+    /// empty string.
+    public String endpointProblem() {
+        return endpoints.stream()
+                .filter(at -> at.answered().isEmpty())
+                .findFirst()
+                .map(at -> ": " + at.problem())
+                .orElse("");
+    }
+
     /// Returns the highest revision that any member reports, or 0 if none responds.
     public long revision() {
-        return hosts.stream()
-                .flatMap(seen -> seen.answered().stream())
-                .mapToLong(Answered::revision)
-                .max()
-                .orElse(0);
+        return answers().stream().mapToLong(Answered::revision).max().orElse(0);
     }
 
     /// Returns etcd's alarms by name, each with the members that raised it. Those may be down,
     /// removed or [MemberId#NONE]. Members with quorum are preferred, because a partitioned member
     /// may report a stale alarm.
     public SortedMap<String, Set<MemberId>> alarms() {
-        var answers = hosts.stream().flatMap(seen -> seen.answered().stream()).toList();
+        var answers = answers();
         var current = answers.stream().filter(Answered::linearizable).toList();
         var alarms = new TreeMap<String, Set<MemberId>>();
         for (var status : current.isEmpty() ? answers : current) {
@@ -139,8 +158,22 @@ public record ClusterView(
         return alarms;
     }
 
+    /// Counts the healthy voters. Members of an external cluster may be unreachable from here while
+    /// they serve others, so there one linearizable read counts as a healthy majority.
     public Quorum quorum() {
         var voters = voters();
-        return new Quorum(voters.size(), (int) voters.stream().filter(MemberView::healthy).count());
+        var counted =
+                new Quorum(
+                        voters.size(), (int) voters.stream().filter(MemberView::healthy).count());
+        return endpoints.isEmpty() || counted.healthy() == 0 || counted.held()
+                ? counted
+                : new Quorum(counted.voters(), counted.required());
+    }
+
+    /// Returns whether [#quorum] is only a lower bound, because some voters of an external cluster
+    /// have never been reachable from here.
+    public boolean partlyObserved() {
+        return !endpoints.isEmpty()
+                && voters().stream().anyMatch(voter -> voter.state() == State.UNKNOWN);
     }
 }

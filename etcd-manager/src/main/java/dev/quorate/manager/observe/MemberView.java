@@ -1,5 +1,6 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.Answered;
@@ -10,7 +11,10 @@ import java.util.OptionalLong;
 /// A member, its host, and the state derived from both.
 ///
 /// @param host empty if no host in the spec has the member's peer URL
-public record MemberView(Member member, Optional<HostView> host, State state) {
+/// @param external for a member of an external cluster, the URL at which it responded or was
+///   expected
+public record MemberView(
+        Member member, Optional<HostView> host, State state, Optional<EndpointView> external) {
     /// A learner counts as caught up if it lags by fewer entries than this. etcd allows promotion
     /// at 90% of the leader's index (`server/etcdserver/server.go`, isLearnerReady), which is far
     /// behind on a long log.
@@ -38,7 +42,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
     }
 
     public MemberView(Member member, Optional<HostView> host) {
-        this(member, host, state(member, host));
+        this(member, host, state(member, host), Optional.empty());
     }
 
     private static State state(Member member, Optional<HostView> host) {
@@ -74,7 +78,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
         return at.data() == Data.PRESENT ? State.CRASHED : State.UNSTARTED;
     }
 
-    private static State answering(Member member, Answered status) {
+    static State answering(Member member, Answered status) {
         if (member.learner()) {
             return State.LEARNING;
         }
@@ -148,8 +152,15 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
         };
     }
 
+    /// Returns the client endpoint of a member that responded.
+    public Endpoint endpoint() {
+        return external.map(at -> Endpoint.of(at.url()))
+                .orElseGet(() -> Observer.endpoint(host.orElseThrow().spec()));
+    }
+
     public Optional<Answered> answered() {
         return host.flatMap(HostView::answered)
+                .or(() -> external.flatMap(EndpointView::answered))
                 .filter(status -> status.member().equals(member.id()));
     }
 

@@ -224,7 +224,7 @@ public final class Observer {
         return answered(probe, status);
     }
 
-    private static Answered answered(EndpointProbe probe, EndpointProbe.Status status) {
+    static Answered answered(EndpointProbe probe, EndpointProbe.Status status) {
         return new Answered(
                 status.member(),
                 status.clusterId(),
@@ -444,7 +444,7 @@ public final class Observer {
                                 .collect(Collectors.joining(", ")));
     }
 
-    private static Membership membership(MemberList list, String split) {
+    static Membership membership(MemberList list, String split) {
         return new Membership(
                 list.clusterId(),
                 list.raftTerm(),

@@ -16,6 +16,8 @@ import java.util.Optional;
 ///   removed a single member
 /// @param hosts members are placed on the first suitable hosts; the rest are spares
 /// @param drills the schedule of restore drills; empty if none are scheduled
+/// @param external present for a cluster that Quorate does not manage. It has no hosts, and its
+///   `version`, `members`, `etcd`, `tls` and `replacement` are meaningless.
 public record ClusterSpec(
         String name,
         EtcdVersion version,
@@ -26,9 +28,52 @@ public record ClusterSpec(
         ReplacementSettings replacement,
         BackupSettings backup,
         ObjectiveSettings objectives,
-        Optional<CronSchedule> drills) {
+        Optional<CronSchedule> drills,
+        Optional<ExternalSpec> external) {
     public ClusterSpec {
         hosts = List.copyOf(hosts);
+    }
+
+    /// Creates the spec of a managed cluster.
+    public ClusterSpec(
+            String name,
+            EtcdVersion version,
+            int members,
+            List<HostSpec> hosts,
+            EtcdSettings etcd,
+            TlsSettings tls,
+            ReplacementSettings replacement,
+            BackupSettings backup,
+            ObjectiveSettings objectives,
+            Optional<CronSchedule> drills) {
+        this(
+                name,
+                version,
+                members,
+                hosts,
+                etcd,
+                tls,
+                replacement,
+                backup,
+                objectives,
+                drills,
+                Optional.empty());
+    }
+
+    /// Returns a copy that connects to an external cluster in this way.
+    public ClusterSpec withExternal(ExternalSpec wanted) {
+        return new ClusterSpec(
+                name,
+                version,
+                members,
+                hosts,
+                etcd,
+                tls,
+                replacement,
+                backup,
+                objectives,
+                drills,
+                Optional.of(wanted));
     }
 
     /// @param quotaBytes etcd's `--quota-backend-bytes`
@@ -191,7 +236,8 @@ public record ClusterSpec(
                 replacement,
                 wantedBackup,
                 objectives,
-                drills);
+                drills,
+                external);
     }
 
     /// Returns the host with this peer URL.

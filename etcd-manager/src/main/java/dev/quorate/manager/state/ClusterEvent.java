@@ -5,7 +5,8 @@ import java.util.Optional;
 
 /// An entry in a cluster's event log.
 ///
-/// @param kind `wait`, `refuse`, `pause`, `resume`, `maintenance` or `daemon`
+/// @param kind `wait`, `refuse`, `pause`, `resume`, `maintenance`, `lineage`, `adopt`, `forget`,
+///   `apply` or `daemon`
 /// @param code the error code of a refusal, otherwise empty
 /// @param text the reason
 /// @param remedy the next commands for the operator, one per line; may be empty

@@ -8,6 +8,8 @@ import java.time.Instant;
 /// @param incarnation identifies the create or restore that the members descend from
 /// @param createdAt the time of the request
 /// @param origin the backup that was restored; empty for a new cluster
+/// @param external whether the cluster was adopted. It is then `ACTIVE`, or `DESTROYED` once it is
+///   forgotten.
 public record ClusterRecord(
         int format,
         String name,
@@ -15,8 +17,21 @@ public record ClusterRecord(
         String incarnation,
         Instant createdAt,
         State state,
-        String origin) {
+        String origin,
+        boolean external) {
     public static final int FORMAT = 1;
+
+    /// Creates the record of a managed cluster.
+    public ClusterRecord(
+            int format,
+            String name,
+            String uid,
+            String incarnation,
+            Instant createdAt,
+            State state,
+            String origin) {
+        this(format, name, uid, incarnation, createdAt, state, origin, false);
+    }
 
     /// The lifecycle states, in order.
     public enum State {
@@ -29,6 +44,6 @@ public record ClusterRecord(
     }
 
     public ClusterRecord in(State next) {
-        return new ClusterRecord(format, name, uid, incarnation, createdAt, next, origin);
+        return new ClusterRecord(format, name, uid, incarnation, createdAt, next, origin, external);
     }
 }

@@ -12,7 +12,6 @@ import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -172,6 +171,7 @@ public final class DrillRunner {
             var command = "dr drill -c " + manifest.cluster();
             try (var cluster = prepare();
                     var lock = cluster.lock(Role.OPERATION, command, settings.user())) {
+                Restorer.keepAccess(cluster, manifest, settings.clock());
                 var placed = settings.clock().instant();
                 var report =
                         cluster.run(
@@ -215,7 +215,7 @@ public final class DrillRunner {
                     .create(
                             manifest.cluster(),
                             settings.members(),
-                            plan.options().version(),
+                            settings.binaries().version(),
                             scratchState.root().resolve("data"));
         }
 
@@ -223,9 +223,8 @@ public final class DrillRunner {
                 throws IOException, InterruptedException {
             var from = settings.clock().instant();
             listeners.transfer().started("comparing all keys", 0);
-            var endpoints = cluster.spec().hosts().stream().map(Observer::endpoint).toList();
             try (var served =
-                    KeyValueClient.of(endpoints, Cluster.tls(cluster.pki()), READ_DEADLINE)) {
+                    KeyValueClient.of(cluster.endpoints(), cluster.credentials(), READ_DEADLINE)) {
                 var kept = new BackupKeys(inputs.rebuild(), KeyScope.all());
                 var comparison = new KeyVerifier(kept, served, verification.revision()).compare();
                 keys = comparison.keys();
@@ -254,7 +253,7 @@ public final class DrillRunner {
                     manifest.id(),
                     chain.revision(),
                     redaction.target(plan.point().target()),
-                    plan.options().version().toString(),
+                    settings.binaries().version().toString(),
                     settings.members(),
                     keys,
                     redaction.hashKv(hashKv),

@@ -25,6 +25,7 @@ final class ChainWarnings {
                     "No earlier backup reaches revision %d, so a later backup (revision %d) is truncated to it."
                             .formatted(chain.revision(), base.manifest().revision()));
         }
+        replaced(catalog, chain, warnings);
         auth(chain, warnings);
         rolledBack(catalog, chain, warnings);
         incompleteCopy(catalog, chain, warnings);
@@ -49,6 +50,30 @@ final class ChainWarnings {
                                     catalog.backups().cluster()));
         }
         return warnings;
+    }
+
+    /// Warns if the chain belongs to a lineage that replaced a much larger one. A member that lost
+    /// its data directory can restart as an empty cluster, which is then the latest point.
+    private static void replaced(
+            RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
+        var keys = chain.base().manifest().keys();
+        catalog.window().newest().stream()
+                .dropWhile(range -> !range.lineage().equals(chain.lineage()))
+                .skip(1)
+                .findFirst()
+                .ifPresent(before -> {
+                    var keysBefore = catalog.usable(before.lineage()).getLast().manifest().keys();
+                    if (keys < keysBefore / 2) {
+                        warnings.add(
+                                "The cluster was restored or re-created, and this backup has only %s. It had %d before. To restore the data as of %s, use --to-revision %s@%d."
+                                        .formatted(
+                                                Text.count(keys, "key"),
+                                                keysBefore,
+                                                Text.time(before.until()),
+                                                before.lineage(),
+                                                before.last()));
+                    }
+                });
     }
 
     private static void rolledBack(

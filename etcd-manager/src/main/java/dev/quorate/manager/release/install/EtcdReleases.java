@@ -16,7 +16,10 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,6 +111,55 @@ public final class EtcdReleases {
             pins.renew(etcd, version, imported.digests());
         }
         return imported;
+    }
+
+    /// Returns the newest release on this machine that has the minor version of `wanted`,
+    /// preferring `wanted` itself.
+    public Optional<EtcdBinaries> findMinor(EtcdVersion wanted)
+            throws IOException, InterruptedException {
+        var exact = find(wanted);
+        return exact.isPresent()
+                ? exact
+                : cache.all().reversed().stream()
+                        .filter(release ->
+                                sameMinor(release.version(), wanted)
+                                        && release.version().runnable().equals(release.version()))
+                        .findFirst();
+    }
+
+    /// Copies the binaries of a running etcd into the cache, if they have the minor version of
+    /// `wanted`. Defective versions are accepted, because they only run drills. Binaries that
+    /// another user could have written are never run.
+    public Optional<EtcdBinaries> importRunning(EtcdVersion wanted, Path directory)
+            throws InterruptedException {
+        try {
+            for (var binary : EtcdBinary.of(wanted)) {
+                if (!trusted(directory) || !trusted(directory.resolve(binary.fileName()))) {
+                    return Optional.empty();
+                }
+            }
+            var version = probe.version(directory, EtcdBinary.ETCD);
+            return sameMinor(version, wanted)
+                    ? cache.replace(
+                            version,
+                            new ImportedRelease(directory, null),
+                            ReleaseProgress.SILENT,
+                            new ArrayList<>())
+                    : Optional.empty();
+        } catch (IOException _) {
+            // The process has exited, or its directory lacks etcdctl or etcdutl.
+            return Optional.empty();
+        }
+    }
+
+    private boolean trusted(Path path) throws IOException {
+        var attributes = Files.readAttributes(path, PosixFileAttributes.class);
+        return List.of("root", machine.userName()).contains(attributes.owner().getName())
+                && !attributes.permissions().contains(PosixFilePermission.OTHERS_WRITE);
+    }
+
+    private static boolean sameMinor(EtcdVersion one, EtcdVersion other) {
+        return one.major() == other.major() && one.minor() == other.minor();
     }
 
     /// Lists the releases in search order.

@@ -4,6 +4,8 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
 import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.DurationText;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -20,6 +22,7 @@ import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /// Decodes a YAML document into a spec and collects all validation problems.
@@ -74,11 +77,70 @@ public final class SpecDecoder {
                         .flatMap(metadata ->
                                 metadata.require("name", SpecDecoder::label, DnsLabel.REMEDY));
         return document.requireSection("spec", SectionSchema.SPEC)
-                .flatMap(section -> spec(name, section));
+                .flatMap(section ->
+                        section.has("external") ? external(name, section) : spec(name, section));
+    }
+
+    /// Returns the spec of an external cluster with the default backup settings.
+    public static ClusterSpec external(String name, ExternalSpec external) {
+        return external(
+                name, external, BackupDecoder.DEFAULT, ObjectiveSettings.NONE, Optional.empty());
+    }
+
+    private static ClusterSpec external(
+            String name,
+            ExternalSpec external,
+            BackupSettings backup,
+            ObjectiveSettings objectives,
+            Optional<CronSchedule> drills) {
+        return new ClusterSpec(
+                name,
+                EtcdVersion.DEFAULT,
+                0,
+                List.of(),
+                new EtcdDecoder(Optional.empty()).settings(Optional.empty()),
+                TLS_DEFAULT,
+                ReplacementDecoder.DEFAULT,
+                backup,
+                objectives,
+                drills,
+                Optional.of(external));
+    }
+
+    private Optional<ClusterSpec> external(Optional<DnsLabel> name, Section section) {
+        for (var key : List.of("version", "members", "hosts", "etcd", "tls", "replacement")) {
+            section.field(key)
+                    .ifPresent(field ->
+                            field.refuseKey("does not apply to an external cluster", "remove it"));
+        }
+        var external =
+                section.section("external", SectionSchema.EXTERNAL).map(ExternalDecoder::settings);
+        var backup = new BackupDecoder(section.section("backup", SectionSchema.BACKUP)).settings();
+        var objectives = objectives(section, backup);
+        var drills = drills(section);
+        return problems.isEmpty()
+                ? Optional.of(
+                        external(
+                                name.orElseThrow().text(),
+                                external.orElseThrow(),
+                                backup,
+                                objectives,
+                                drills))
+                : Optional.empty();
+    }
+
+    private static ObjectiveSettings objectives(Section section, BackupSettings backup) {
+        return section.section("objectives", SectionSchema.OBJECTIVES)
+                .map(within -> ObjectivesDecoder.objectives(within, backup))
+                .orElse(ObjectiveSettings.NONE);
+    }
+
+    private static Optional<CronSchedule> drills(Section section) {
+        return section.section("drills", SectionSchema.DRILLS).flatMap(ScheduleDecoder::schedule);
     }
 
     private Optional<ClusterSpec> spec(Optional<DnsLabel> name, Section section) {
-        var version = section.optional("version", SpecDecoder::version, versionRemedy());
+        var version = section.optional("version", this::version, versionRemedy());
         var members = section.require("members", this::members, MEMBERS_REMEDY);
         var etcd = new EtcdDecoder(section.section("etcd", SectionSchema.ETCD));
         var backup = new BackupDecoder(section.section("backup", SectionSchema.BACKUP)).settings();
@@ -92,12 +154,8 @@ public final class SpecDecoder {
                 section.section("replacement", SectionSchema.REPLACEMENT)
                         .map(ReplacementDecoder::settings)
                         .orElse(ReplacementDecoder.DEFAULT);
-        var objectives =
-                section.section("objectives", SectionSchema.OBJECTIVES)
-                        .map(within -> ObjectivesDecoder.objectives(within, backup))
-                        .orElse(ObjectiveSettings.NONE);
-        var drills =
-                section.section("drills", SectionSchema.DRILLS).flatMap(ScheduleDecoder::schedule);
+        var objectives = objectives(section, backup);
+        var drills = drills(section);
         var settings = etcd.settings(knownFlags);
         refuseChange(section, version.orElse(EtcdVersion.DEFAULT));
         if (members.isPresent() && hosts.isPresent() && members.get() > hosts.get().size()) {
@@ -164,7 +222,12 @@ public final class SpecDecoder {
         return "or omit the field to use " + EtcdVersion.DEFAULT;
     }
 
-    private static EtcdVersion version(Scalar value) {
+    private EtcdVersion version(Scalar value) {
+        // A drill may run the binaries of an external cluster, whatever their version.
+        var stored = EtcdVersion.reported(value.text()).filter(_ -> origin == SpecOrigin.STORED);
+        if (stored.isPresent()) {
+            return stored.get();
+        }
         if (value.text().length() > VERSION_LENGTH_MAX
                 || !value.text().codePoints().allMatch(Excerpt::isVisible)) {
             throw new InvalidValueException(

@@ -5,6 +5,7 @@ import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.value.ByteSize;
@@ -39,6 +40,17 @@ public final class SpecWriter {
         open(0, "metadata");
         field(1, "name", spec.name());
         open(0, "spec");
+        spec.external().ifPresentOrElse(this::external, () -> managed(spec));
+        backup(spec.backup());
+        objectives(spec.objectives());
+        spec.drills()
+                .ifPresent(drills -> {
+                    open(1, "drills");
+                    schedule(2, drills);
+                });
+    }
+
+    private void managed(ClusterSpec spec) {
         field(1, "version", spec.version().toString());
         number(1, "members", spec.members());
         open(1, "hosts");
@@ -48,13 +60,30 @@ public final class SpecWriter {
         duration(2, "leafValidity", spec.tls().leafValidity());
         duration(2, "caValidity", spec.tls().caValidity());
         replacement(spec.replacement());
-        backup(spec.backup());
-        objectives(spec.objectives());
-        spec.drills()
-                .ifPresent(drills -> {
-                    open(1, "drills");
-                    schedule(2, drills);
+    }
+
+    private void external(ExternalSpec external) {
+        open(1, "external");
+        open(2, "endpoints");
+        external.endpoints()
+                .forEach(
+                        url -> text.append("      - ").append(scalar(url.toString())).append('\n'));
+        if (external.caFile().isPresent() || external.client().isPresent()) {
+            open(2, "tls");
+        }
+        external.caFile().ifPresent(file -> field(3, "caFile", file.toString()));
+        external.client()
+                .ifPresent(client -> {
+                    field(3, "certFile", client.certFile().toString());
+                    field(3, "keyFile", client.keyFile().toString());
                 });
+        external.login()
+                .ifPresent(login -> {
+                    open(2, "auth");
+                    field(3, "user", login.user());
+                    field(3, "passwordFile", login.passwordFile().toString());
+                });
+        field(2, "installation", external.installation().label());
     }
 
     private void host(HostSpec host) {

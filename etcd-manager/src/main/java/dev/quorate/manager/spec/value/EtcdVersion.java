@@ -73,6 +73,14 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
         return major == DEFAULT.major && minor <= MINOR_MAX && compareTo(OLDEST_SUPPORTED) >= 0;
     }
 
+    /// Returns the version to run on a backup of this one: itself or, if it is too old or
+    /// defective, the newest known patch of its minor version.
+    public EtcdVersion runnable() {
+        return minor <= MINOR_MAX && (!supported() || dataLossBug().isPresent())
+                ? newestKnownPatch()
+                : this;
+    }
+
     /// Returns the newest known patch of this minor version, for suggestions.
     public EtcdVersion newestKnownPatch() {
         return newestKnown(minor);

@@ -35,10 +35,20 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                             "replacement",
                             "backup",
                             "objectives",
-                            "drills"),
-                    Map.ofEntries(
-                            entry("ssh", "remote hosts"),
-                            entry("endpoints", "adopting an existing cluster")));
+                            "drills",
+                            "external"),
+                    Map.of("ssh", "remote hosts"));
+
+    public static final SectionSchema EXTERNAL =
+            new SectionSchema(
+                    "spec.external", List.of("endpoints", "tls", "auth", "installation"), Map.of());
+
+    public static final SectionSchema EXTERNAL_TLS =
+            new SectionSchema(
+                    "spec.external.tls", List.of("caFile", "certFile", "keyFile"), Map.of());
+
+    public static final SectionSchema EXTERNAL_AUTH =
+            new SectionSchema("spec.external.auth", List.of("user", "passwordFile"), Map.of());
 
     public static final SectionSchema HOST =
             new SectionSchema(
@@ -145,7 +155,10 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     RETENTION,
                     VERIFICATION,
                     OBJECTIVES,
-                    DRILLS);
+                    DRILLS,
+                    EXTERNAL,
+                    EXTERNAL_TLS,
+                    EXTERNAL_AUTH);
 
     String keysRemedy() {
         return "define " + path + " as a mapping (keys: " + String.join(", ", keys) + ")";

@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.FileLock;
 import dev.quorate.manager.json.RecordFile;
+import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
@@ -111,6 +112,27 @@ public final class FileClusterState implements ClusterState {
 
     public Path pki() {
         return directory.resolve("pki");
+    }
+
+    /// Returns the file for an etcd password that was given in the environment. It is not part of
+    /// the escrow.
+    public Path passwordFile() {
+        return directory.resolve("password");
+    }
+
+    /// Returns the members of an external cluster as last observed. A corrupt file counts as
+    /// missing.
+    public KnownMembers knownMembers() throws IOException {
+        return knownMembersFile().readIfValid().orElse(KnownMembers.NONE);
+    }
+
+    public void write(KnownMembers members) throws IOException {
+        knownMembersFile().createDirectory().write(members);
+    }
+
+    private RecordFile<KnownMembers> knownMembersFile() {
+        return new RecordFile<>(
+                directory.resolve("records").resolve("members.json"), KnownMembers.class);
     }
 
     public Path scratch() throws IOException {

@@ -229,10 +229,17 @@ public final class StateDirectory {
                 : Optional.empty();
     }
 
+    /// Returns the state of a cluster that may not exist yet.
+    ///
+    /// @param name a valid cluster name
+    public FileClusterState clusterDirectory(String name) {
+        return new FileClusterState(root.resolve("clusters").resolve(name));
+    }
+
     /// Creates a cluster's directory. The caller writes its record.
     public FileClusterState newCluster(String name) throws IOException {
         ensureCreated();
-        return new FileClusterState(DurableFiles.directory(root.resolve("clusters").resolve(name)));
+        return new FileClusterState(DurableFiles.directory(clusterDirectory(name).directory()));
     }
 
     /// Moves a destroyed cluster's directory so that its name can be reused.

@@ -1,0 +1,340 @@
+package dev.quorate.app.adoption;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupInfo;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.cluster.SpecLoader;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.codec.SpecDecoder;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.LockManager.Role;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Starts, changes and stops the protection of external clusters. It never writes to etcd.
+public record AdoptionService(AppContext app) {
+    private static final String NOT_REGISTERED = "Nothing was registered.";
+    private static final ObjectKey ACCESS_CHECK = new ObjectKey("quorate-access-check.txt");
+
+    /// A running daemon starts its own first snapshot as soon as the cluster is registered.
+    private static final Duration BACKUP_LOCK_TIMEOUT = Duration.ofMinutes(30);
+
+    /// What the checks found out about a cluster.
+    ///
+    /// @param dbSize in bytes
+    public record Summary(
+            String name,
+            String clusterId,
+            String version,
+            int members,
+            long revision,
+            long dbSize,
+            String store,
+            boolean encrypted,
+            List<String> warnings) {}
+
+    /// An adoption that has passed its checks.
+    ///
+    /// @param password a password from the environment, to be saved in the state directory
+    public record Plan(Summary summary, ClusterSpec spec, Optional<String> password) {
+        @Override
+        public String toString() {
+            return summary.toString();
+        }
+    }
+
+    /// A completed adoption.
+    ///
+    /// @param signer the fingerprint of the key that signs the backups
+    /// @param restoreCommand restores the latest point on a machine without this state directory
+    public record Adopted(
+            @JsonUnwrapped Summary summary,
+            BackupInfo backup,
+            String signer,
+            String restoreCommand,
+            @JsonIgnore boolean daemonRunning) {}
+
+    /// The result of `cluster forget`, or of applying a spec.
+    ///
+    /// @param changed false if there was nothing to do, or for a dry run
+    public record Outcome(String name, boolean changed) {}
+
+    /// Returns the file in which a password from the environment is saved.
+    public Path passwordFile(String name) throws IOException {
+        return app.stateDirectory().clusterDirectory(name).passwordFile();
+    }
+
+    /// Returns the spec for command-line options, with the default schedules and retention.
+    public static ClusterSpec spec(
+            String name,
+            ExternalSpec external,
+            Optional<StoreAddress> store,
+            List<String> recipients) {
+        var spec = SpecDecoder.external(name, external).withRecipients(recipients);
+        return store.map(spec::withStore).orElse(spec);
+    }
+
+    /// Checks the name, access to etcd, and that the store has no backups of another cluster with
+    /// this name.
+    public Plan plan(ClusterSpec requested, Optional<String> password, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var clusters = app.clusters();
+        var spec = clusters.withDefaultStore(requested);
+        clusters.requireAdoptable(spec);
+        ConnectionCheck.Result etcd;
+        try (var _ = progress.task("Connecting to etcd")) {
+            etcd = connect(spec.external().orElseThrow(), password);
+        }
+        checkStore(spec, false, progress);
+        var warnings = new ArrayList<>(etcd.warnings());
+        var encrypted = !spec.backup().recipients().isEmpty();
+        if (!encrypted) {
+            warnings.add(
+                    "backups are not encrypted, and they contain every secret in etcd; use"
+                            + " --recipient or backup.encryption with a key from age-keygen");
+        }
+        if (store(spec) instanceof StoreAddress.Directory(var path)
+                && path.startsWith(app.stateRoot())) {
+            warnings.add(
+                    "backups are stored in the state directory and are lost with this machine; use"
+                            + " --store or backup.store");
+        }
+        return new Plan(
+                new Summary(
+                        spec.name(),
+                        "%016x".formatted(etcd.clusterId()),
+                        etcd.version().toString(),
+                        etcd.members(),
+                        etcd.revision(),
+                        etcd.dbSize(),
+                        store(spec) + "/" + spec.name(),
+                        encrypted,
+                        warnings),
+                spec,
+                password);
+    }
+
+    /// Uses a temporary file for a new password, so that a failed check leaves nothing behind.
+    private ConnectionCheck.Result connect(ExternalSpec spec, Optional<String> password)
+            throws IOException, InterruptedException {
+        if (password.isEmpty()) {
+            return ConnectionCheck.run(spec, app.clock());
+        }
+        var file = ScratchDirectory.at(app.stateDirectory().scratch()).newFile();
+        try {
+            DurableFiles.replaceWithoutSync(file, password.get().getBytes(StandardCharsets.UTF_8));
+            var login = spec.login().map(given -> new ExternalSpec.Login(given.user(), file));
+            return ConnectionCheck.run(
+                    new ExternalSpec(
+                            spec.endpoints(),
+                            spec.caFile(),
+                            spec.client(),
+                            login,
+                            spec.installation()),
+                    app.clock());
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    private StoreAddress store(ClusterSpec spec) throws IOException {
+        return spec.backup()
+                .store()
+                .orElse(new StoreAddress.Directory(app.stateDirectory().store()));
+    }
+
+    /// @param write whether to also create and delete an object
+    private void checkStore(ClusterSpec spec, boolean write, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (spec.backup().store().isEmpty()) {
+            return;
+        }
+        var address = store(spec);
+        var before = app.clusters().adoptedBefore(spec.name());
+        var key =
+                before.isPresent()
+                        ? ClusterPki.open(app.stateDirectory().clusterDirectory(spec.name()).pki())
+                                .signer()
+                        : SigningKey.create();
+        var assigned =
+                address instanceof StoreAddress.Directory(var path)
+                        && app.stateDirectory().isAssignedStore(path);
+        try (var _ = progress.task("Checking the backup store");
+                var store =
+                        assigned
+                                ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
+                                : Stores.open(address)) {
+            BackupRepository.open(store, spec.name())
+                    .requireOwner(before.map(ClusterRecord::uid).orElse(""), key.verifyingKey());
+            if (write) {
+                store.put(ACCESS_CHECK, ObjectSource.of(new byte[1]), PutCondition.ALWAYS);
+                try {
+                    store.delete(ACCESS_CHECK);
+                } catch (OperatorException denied) {
+                    progress.note(
+                            "warning: retention cannot delete old backups: " + denied.problem());
+                }
+            }
+        } catch (OperatorException problem) {
+            if (problem.code() != ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
+                throw problem.withUnchanged(NOT_REGISTERED);
+            }
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    problem.code(),
+                    "%s/%s already has backups that were not made from this state directory"
+                            .formatted(address, spec.name()),
+                    NOT_REGISTERED + " The existing backups are unchanged.",
+                    "use another cluster name or store prefix\nquorate backup list -c %s%s  # the existing backups"
+                            .formatted(
+                                    spec.name(),
+                                    ShellText.arguments(ClusterStore.arguments(address))),
+                    problem);
+        }
+    }
+
+    /// Registers the cluster, then takes and verifies a first backup. Repeating it is harmless.
+    public Adopted apply(Plan plan, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var spec = plan.spec();
+        checkStore(spec, true, progress);
+        try (var cluster = app.clusters().adopt(spec, plan.password())) {
+            record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
+        }
+        try (var scope = BackupScope.openForWriting(app, spec.name(), Optional.empty())) {
+            var created =
+                    new BackupService(app, scope).create(caller, BACKUP_LOCK_TIMEOUT, progress);
+            created.warnings().forEach(warning -> progress.note("warning: " + warning));
+            created.storeCaveats().forEach(warning -> progress.note("warning: " + warning));
+            var signer = scope.trustedKey().orElseThrow().fingerprint();
+            var arguments = new ArrayList<>(ClusterStore.arguments(scope.address()));
+            arguments.addAll(List.of("--trust", signer));
+            if (plan.summary().encrypted()) {
+                arguments.addAll(List.of("--identity", "identity.txt"));
+            }
+            var restore =
+                    "quorate restore run -c %1$s --latest --to-file %1$s.db%2$s --yes"
+                            .formatted(spec.name(), ShellText.arguments(arguments));
+            return new Adopted(
+                    plan.summary(),
+                    created.backup(),
+                    signer,
+                    restore,
+                    scope.cluster().orElseThrow().daemon().isPresent());
+        } catch (OperatorException failed) {
+            throw failed.withUnchanged("The cluster is registered, but the first backup failed.")
+                    .withRemedy(failed.remedy() + "\nquorate backup now -c " + spec.name());
+        }
+    }
+
+    /// Reads and checks a changed spec of an external cluster.
+    ///
+    /// @param file null for the stored spec
+    public ClusterSpec planChange(Cluster cluster, @Nullable Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        AppContext.requireNotDestroyed(cluster);
+        if (file == null) {
+            cluster.requireManaged();
+            return cluster.spec();
+        }
+        var current = cluster.spec();
+        var desired = new SpecLoader(app, progress).readChange(file, cluster);
+        try {
+            if (!desired.external().equals(current.external())) {
+                ConnectionCheck.run(desired.external().orElseThrow(), app.clock())
+                        .warnings()
+                        .forEach(warning -> progress.note("warning: " + warning));
+            }
+            if (!desired.backup().store().equals(current.backup().store())) {
+                checkStore(desired, false, progress);
+            }
+        } catch (OperatorException problem) {
+            throw problem.withUnchanged("Nothing was changed.");
+        }
+        return desired;
+    }
+
+    /// Stores a spec from [#planChange]. A running daemon picks it up.
+    public Outcome change(Cluster cluster, ClusterSpec desired, Duration lockTimeout, Caller caller)
+            throws IOException {
+        var command = "cluster apply -c " + cluster.name();
+        try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
+            cluster.write(desired);
+            record(cluster, "apply", command, caller);
+        }
+        return new Outcome(cluster.name(), true);
+    }
+
+    /// Returns whether [#forget] has anything to do.
+    ///
+    /// @throws OperatorException [Failure#REFUSED] if the cluster is managed
+    public boolean isProtected(Cluster cluster) throws IOException {
+        if (!cluster.isExternal()) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.CLUSTER_MANAGED,
+                    "cannot forget cluster \"%s\": Quorate manages its members and certificates"
+                            .formatted(cluster.name()),
+                    "Nothing was changed.",
+                    "quorate cluster destroy %s  # stops it and quarantines its data"
+                            .formatted(cluster.name()));
+        }
+        return cluster.record().state() != State.DESTROYED;
+    }
+
+    /// Stops monitoring and backups, and deletes a saved password. The backups and their signing
+    /// key remain.
+    public Outcome forget(Cluster cluster, Duration lockTimeout, Caller caller) throws IOException {
+        var changed = isProtected(cluster);
+        var command = "cluster forget " + cluster.name();
+        try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
+            if (changed) {
+                cluster.state().write(cluster.record().in(State.DESTROYED));
+                record(cluster, "forget", command, caller);
+            }
+            Files.deleteIfExists(cluster.state().passwordFile());
+        }
+        return new Outcome(cluster.name(), changed);
+    }
+
+    private void record(Cluster cluster, String kind, String command, Caller caller)
+            throws IOException {
+        cluster.state()
+                .append(ClusterEvent.of(app.clock().instant(), kind, command, caller.user()));
+    }
+}

@@ -1,0 +1,118 @@
+package dev.quorate.cli.cluster;
+
+import dev.quorate.Text;
+import dev.quorate.app.Caller;
+import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.adoption.AdoptionService.Adopted;
+import dev.quorate.app.adoption.AdoptionService.Outcome;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Format;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ClusterSpec;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The prompts and output of the commands that adopt an external cluster or change its spec.
+record AdoptionFlow(
+        AdoptionService service,
+        Terminal terminal,
+        ChangeOptions change,
+        Format format,
+        Caller caller) {
+
+    /// Checks the cluster and the store and, unless this is a dry run, adopts the cluster.
+    ///
+    /// @param ask whether to ask for confirmation
+    int adopt(ClusterSpec spec, Optional<String> password, boolean ask)
+            throws IOException, InterruptedException {
+        var plan = service.plan(spec, password, terminal);
+        var found = plan.summary();
+        terminal.note(
+                "Cluster    etcd %s, %s, %s, revision %d"
+                        .formatted(
+                                found.version(),
+                                Text.count(found.members(), "member"),
+                                Text.size(found.dbSize()),
+                                found.revision()));
+        terminal.note("Backups    " + found.store() + (found.encrypted() ? ", encrypted" : ""));
+        found.warnings()
+                .forEach(warning ->
+                        Text.wrapped("warning: " + warning, "         ").forEach(terminal::note));
+        if (change.dryRun) {
+            terminal.print(
+                    found,
+                    format,
+                    _ ->
+                            terminal.data(
+                                    "Would adopt cluster \"%s\". Nothing was changed."
+                                            .formatted(spec.name())));
+            return ExitCode.DONE;
+        }
+        if (ask) {
+            terminal.confirm(
+                    change,
+                    "Adopt the cluster as \"%s\" and take a first backup".formatted(spec.name()));
+        }
+        var adopted = service.apply(plan, caller, terminal);
+        terminal.print(adopted, format, this::print);
+        terminal.next(
+                adopted.daemonRunning()
+                        ? "quorate cluster status " + spec.name()
+                        : "quorate daemon install  # starts scheduled snapshots and continuous"
+                                + " archiving");
+        return adopted.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    private void print(Adopted adopted) {
+        var backup = adopted.backup();
+        terminal.data(
+                "Cluster \"%s\" adopted: backup %s at revision %d (verified: %s)"
+                        .formatted(
+                                adopted.summary().name(),
+                                backup.id(),
+                                backup.revision(),
+                                backup.verification().level()));
+        backup.suspicions()
+                .forEach(reason -> terminal.note("warning: the backup is suspect: " + reason));
+        terminal.data("Signing key: " + adopted.signer());
+        terminal.data("");
+        terminal.data(
+                "Store this command outside this machine. It restores the latest point on any machine that can read the store%s:"
+                        .formatted(
+                                adopted.summary().encrypted()
+                                        ? " and has the age identity in identity.txt"
+                                        : ""));
+        terminal.data("  " + adopted.restoreCommand());
+    }
+
+    /// Checks a changed spec and, unless this is a dry run, stores it.
+    int apply(Cluster cluster, @Nullable Path file) throws IOException, InterruptedException {
+        var desired = service.planChange(cluster, file, terminal);
+        var unchanged = desired.equals(cluster.spec());
+        var subject = "spec of cluster \"%s\"".formatted(cluster.name());
+        if (unchanged || change.dryRun) {
+            terminal.print(
+                    new Outcome(cluster.name(), false),
+                    format,
+                    _ ->
+                            terminal.data(
+                                    unchanged
+                                            ? "The %s is up to date".formatted(subject)
+                                            : "Would update the %s. Nothing was changed."
+                                                    .formatted(subject)));
+        } else {
+            terminal.confirm(change, "Update the " + subject);
+            terminal.print(
+                    service.change(cluster, desired, change.lockTimeout(), caller),
+                    format,
+                    _ -> terminal.data("Updated the " + subject));
+        }
+        return ExitCode.DONE;
+    }
+}

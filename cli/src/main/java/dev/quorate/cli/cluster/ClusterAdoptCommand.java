@@ -1,0 +1,96 @@
+package dev.quorate.cli.cluster;
+
+import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.adoption.ConnectionSettings;
+import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.option.ConnectionOptions;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.manager.spec.value.AgeRecipient;
+import dev.quorate.manager.spec.value.DnsLabel;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.net.URI;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// Implements `quorate cluster adopt`.
+@Command(
+        name = "adopt",
+        description = {
+            "Back up an existing etcd cluster",
+            "Checks access to etcd and the backup store, registers the cluster, and takes and"
+                + " verifies a first backup. The daemon then takes hourly snapshots and archives"
+                + " every change. Quorate writes nothing to the cluster and does not manage its"
+                + " members.",
+            "If the command is interrupted, run it again."
+        },
+        footer = {
+            "  quorate cluster adopt prod --discover --store s3://etcd-backups",
+            "  quorate cluster adopt prod --endpoints https://192.0.2.11:2379 --cacert ca.crt"
+                    + " --cert c.crt --key c.key",
+            "  quorate cluster adopt pg --endpoints 192.0.2.21:2379 --user root --password-file"
+                    + " password.txt"
+        })
+public final class ClusterAdoptCommand extends ChangeCommand {
+    @Parameters(
+            paramLabel = "NAME",
+            description = "Name for the cluster: up to 57 lowercase letters, digits and hyphens.")
+    private String name = "";
+
+    @Mixin private ConnectionOptions connection;
+    @Mixin private StoreOptions store;
+
+    @Option(
+            names = "--recipient",
+            paramLabel = "AGE_KEY",
+            description = "Encrypt backups for this public key from age-keygen. Can be repeated.")
+    private List<String> recipients = List.of();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        List<String> keys;
+        try {
+            DnsLabel.ofNewCluster(name);
+            keys = recipients.stream().map(AgeRecipient::parse).distinct().toList();
+        } catch (IllegalArgumentException malformed) {
+            throw usageError(String.valueOf(malformed.getMessage()));
+        }
+        var address = store.address(spec.commandLine());
+        var service = new AdoptionService(app());
+        var resolved = connection.resolve(app().variables(), service.passwordFile(name));
+        print(resolved);
+        return new AdoptionFlow(service, terminal(), change, output.format, caller())
+                .adopt(
+                        AdoptionService.spec(name, resolved.spec(), address, keys),
+                        resolved.password(),
+                        true);
+    }
+
+    private void print(ConnectionSettings.Resolved resolved) {
+        var terminal = terminal();
+        var external = resolved.spec();
+        resolved.source().ifPresent(source -> terminal.note("Found      " + source));
+        terminal.note(
+                "Endpoints  "
+                        + external.endpoints().stream()
+                                .map(URI::toString)
+                                .collect(Collectors.joining(", ")));
+        external.caFile().ifPresent(file -> terminal.note("CA         " + file));
+        external.client()
+                .ifPresent(client ->
+                        terminal.note(
+                                "Cert       %s%nKey        %s"
+                                        .formatted(client.certFile(), client.keyFile())));
+        external.login()
+                .ifPresent(login ->
+                        terminal.note(
+                                "User       %s (password in %s)"
+                                        .formatted(login.user(), login.passwordFile())));
+        resolved.notes().forEach(note -> terminal.note("note:  " + note));
+    }
+}

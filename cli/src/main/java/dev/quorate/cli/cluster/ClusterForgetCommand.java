@@ -1,0 +1,67 @@
+package dev.quorate.cli.cluster;
+
+import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.adoption.AdoptionService.Outcome;
+import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.output.ExitCode;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+
+/// Implements `quorate cluster forget`.
+@Command(
+        name = "forget",
+        description = {
+            "Stop backing up an adopted cluster",
+            "The cluster and its backups are not changed, and the backups can still be restored."
+                + " Retention no longer deletes any. Adopting the cluster again under the same name"
+                + " continues them."
+        },
+        footer = {"  quorate cluster forget prod", "  quorate cluster forget prod --yes"})
+public final class ClusterForgetCommand extends ChangeCommand {
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
+    private @Nullable String name;
+
+    @Mixin private ClusterOption option;
+
+    @Override
+    public Integer call() throws IOException {
+        var terminal = terminal();
+        var service = new AdoptionService(app());
+        try (var cluster = app().open(option.or(name).required())) {
+            var active = service.isProtected(cluster);
+            if (change.dryRun) {
+                terminal.print(
+                        new Outcome(cluster.name(), false),
+                        output.format,
+                        _ ->
+                                terminal.data(
+                                        "Would forget cluster \"%s\". Nothing was changed."
+                                                .formatted(cluster.name())));
+                return ExitCode.DONE;
+            }
+            if (active) {
+                terminal.confirm(
+                        change,
+                        "Stop monitoring and backing up cluster \"%s\"".formatted(cluster.name()));
+            }
+            terminal.print(
+                    service.forget(cluster, change.lockTimeout(), caller()),
+                    output.format,
+                    _ ->
+                            terminal.data(
+                                    subject(cluster)
+                                            + (active
+                                                    ? " forgotten; its backups remain"
+                                                    : " is already forgotten")));
+            terminal.next("quorate backup list -c " + cluster.name());
+        }
+        return ExitCode.DONE;
+    }
+}

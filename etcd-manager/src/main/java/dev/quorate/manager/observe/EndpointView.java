@@ -1,0 +1,23 @@
+package dev.quorate.manager.observe;
+
+import dev.quorate.manager.observe.ProbeResult.Answered;
+
+import java.net.URI;
+import java.util.Optional;
+
+/// The result of probing one client URL of an external cluster.
+public record EndpointView(URI url, ProbeResult probe) {
+
+    public Optional<Answered> answered() {
+        return probe instanceof Answered status ? Optional.of(status) : Optional.empty();
+    }
+
+    /// Returns why this endpoint did not respond as the expected member.
+    public String problem() {
+        return switch (probe) {
+            case ProbeResult.NoResponse(var reason) -> reason;
+            case ProbeResult.ForeignCluster other -> url + ": " + other.describe();
+            case Answered status -> "%s is served by member %s".formatted(url, status.member());
+        };
+    }
+}

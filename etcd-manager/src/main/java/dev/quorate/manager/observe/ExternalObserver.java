@@ -1,0 +1,208 @@
+package dev.quorate.manager.observe;
+
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.MemberView.State;
+import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Observes an external cluster through etcd's API alone.
+///
+/// The spec's endpoints, and the URLs at which members have responded before, decide which cluster
+/// is observed. Advertised URLs are tried only for members that those do not cover, because they
+/// may be unreachable or lead to a different etcd: every k0s member advertises 127.0.0.1.
+///
+/// @param seeds the endpoints in the spec
+public record ExternalObserver(Etcd etcd, List<URI> seeds, InstantSource clock, FanOut fanOut) {
+    private static final Logger LOG = LoggerFactory.getLogger(ExternalObserver.class);
+
+    /// @param deadline the timeout for each call to a member
+    public ClusterView observe(KnownMembers known, Duration deadline) throws InterruptedException {
+        var trusted = probe(trusted(seeds, known), deadline);
+        var clusterId = clusterId(trusted, known);
+        var endpoints = new ArrayList<>(ofCluster(trusted, clusterId));
+        var membership = membership(endpoints, deadline);
+        if (membership.isEmpty()) {
+            return new ClusterView(clock.instant(), membership, List.of(), List.of(), endpoints);
+        }
+        var untried =
+                membership.get().members().stream()
+                        .filter(member -> respondingAs(member, endpoints).isEmpty())
+                        .flatMap(this::advertised)
+                        .filter(url -> trusted.stream().noneMatch(at -> at.url().equals(url)));
+        endpoints.addAll(ofCluster(probe(untried, deadline), clusterId));
+        var members =
+                membership.get().members().stream()
+                        .map(member -> view(member, endpoints, known))
+                        .toList();
+        return new ClusterView(clock.instant(), membership, List.of(), members, endpoints);
+    }
+
+    /// Returns the seeds, followed by the URLs at which members have responded before.
+    public static Stream<URI> trusted(List<URI> seeds, KnownMembers known) {
+        var earlier = known.members().stream().flatMap(member -> member.endpoint().stream());
+        return Stream.concat(seeds.stream(), earlier.map(URI::create)).distinct();
+    }
+
+    /// Returns the record for the next observation. It changes only with a confirmed member list.
+    public KnownMembers update(KnownMembers known, ClusterView view) {
+        return view.membership()
+                .filter(Membership::confirmed)
+                .map(list ->
+                        new KnownMembers(
+                                KnownMembers.FORMAT,
+                                seeds.stream().map(URI::toString).toList(),
+                                list.clusterId(),
+                                view.members().stream()
+                                        .map(member -> known(member, known))
+                                        .toList()))
+                .orElse(known);
+    }
+
+    private static KnownMembers.Member known(MemberView seen, KnownMembers known) {
+        var member = seen.member();
+        var before = known.member(member.id());
+        return new KnownMembers.Member(
+                member.id().toString(),
+                member.name(),
+                member.peerUrls(),
+                seen.answered().isPresent()
+                        ? seen.external().map(at -> at.url().toString())
+                        : before.flatMap(KnownMembers.Member::endpoint),
+                seen.answered()
+                        .map(Answered::version)
+                        .or(() -> before.flatMap(KnownMembers.Member::version)));
+    }
+
+    private List<EndpointView> probe(Stream<URI> urls, Duration deadline)
+            throws InterruptedException {
+        var results =
+                fanOut.map(
+                        urls.distinct().toList(),
+                        url -> new EndpointView(url, probe(url, deadline)));
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        return results;
+    }
+
+    private ProbeResult probe(URI url, Duration deadline) {
+        try {
+            var probe = etcd.probe(Endpoint.of(url), deadline);
+            return probe.status()
+                    .<ProbeResult>map(status -> Observer.answered(probe, status))
+                    .orElseGet(() -> new NoResponse(probe.problem()));
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return new NoResponse("interrupted");
+        }
+    }
+
+    /// Chooses the cluster to follow if the endpoints disagree, as during a restore, or after a
+    /// member with an empty data directory has started a cluster of its own. A cluster with quorum
+    /// wins, then the one that was followed before.
+    private static long clusterId(List<EndpointView> endpoints, KnownMembers known) {
+        return endpoints.stream()
+                .flatMap(at -> at.answered().stream())
+                .max(
+                        Comparator.comparing(Answered::linearizable)
+                                .thenComparing(status -> status.clusterId() == known.clusterId()))
+                .map(Answered::clusterId)
+                .orElse(known.clusterId());
+    }
+
+    private static List<EndpointView> ofCluster(List<EndpointView> endpoints, long clusterId) {
+        return endpoints.stream()
+                .map(at ->
+                        at.probe() instanceof Answered status && status.clusterId() != clusterId
+                                ? new EndpointView(
+                                        at.url(), new ForeignCluster(status.clusterId(), clusterId))
+                                : at)
+                .toList();
+    }
+
+    /// Fetches the member list, preferably from a member that serves linearizable reads.
+    private Optional<Membership> membership(List<EndpointView> endpoints, Duration deadline)
+            throws InterruptedException {
+        for (var confirmed : List.of(true, false)) {
+            for (var at : endpoints) {
+                if (at.probe() instanceof Answered status && status.linearizable() == confirmed) {
+                    try {
+                        return Optional.of(
+                                Observer.membership(
+                                        etcd.members(Endpoint.of(at.url()), confirmed, deadline),
+                                        ""));
+                    } catch (EtcdException silent) {
+                        LOG.debug("cannot get the member list from {}", at.url(), silent);
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Returns the advertised URLs that have the scheme of the seeds, so that credentials meant for
+    /// TLS are never sent in plain text.
+    private Stream<URI> advertised(Member member) {
+        return member.clientUrls().stream()
+                .flatMap(ExternalObserver::parse)
+                .filter(url ->
+                        seeds.getFirst().getScheme().equals(url.getScheme())
+                                && url.getHost() != null
+                                && url.getPort() > 0);
+    }
+
+    private static Stream<URI> parse(String url) {
+        try {
+            return Stream.of(new URI(url));
+        } catch (URISyntaxException _) {
+            return Stream.empty();
+        }
+    }
+
+    private static Optional<EndpointView> respondingAs(
+            Member member, List<EndpointView> endpoints) {
+        return endpoints.stream()
+                .filter(at ->
+                        at.probe() instanceof Answered status
+                                && status.member().equals(member.id()))
+                .findFirst();
+    }
+
+    /// A silent member counts as failed only if it has responded before. Otherwise its address may
+    /// just be unreachable from this machine.
+    private MemberView view(Member member, List<EndpointView> endpoints, KnownMembers known) {
+        var responding = respondingAs(member, endpoints);
+        if (responding.isPresent()) {
+            var state = MemberView.answering(member, responding.get().answered().orElseThrow());
+            return new MemberView(member, Optional.empty(), state, responding);
+        }
+        var earlier =
+                known.member(member.id()).flatMap(KnownMembers.Member::endpoint).map(URI::create);
+        var tried =
+                Stream.concat(earlier.stream(), advertised(member))
+                        .flatMap(url -> endpoints.stream().filter(at -> at.url().equals(url)))
+                        .findFirst();
+        var state =
+                earlier.isPresent()
+                        ? State.UNRESPONSIVE
+                        : member.name().isEmpty() ? State.UNSTARTED : State.UNKNOWN;
+        return new MemberView(member, Optional.empty(), state, tried);
+    }
+}

@@ -1,0 +1,44 @@
+package dev.quorate.manager.observe;
+
+import dev.quorate.manager.spec.value.MemberId;
+
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+
+/// The members of an external cluster as last observed. They let Quorate find the cluster after the
+/// members behind the spec's endpoints were removed, and name them while the cluster is down.
+///
+/// @param seeds the endpoints in the spec at that time; the record does not apply to other ones
+public record KnownMembers(int format, List<String> seeds, long clusterId, List<Member> members) {
+    static final int FORMAT = 1;
+
+    public static final KnownMembers NONE = new KnownMembers(FORMAT, List.of(), 0, List.of());
+
+    public KnownMembers {
+        seeds = List.copyOf(seeds);
+        members = List.copyOf(members);
+    }
+
+    /// @param endpoint the URL at which the member last responded; empty if it never has
+    /// @param version the etcd version that the member last reported
+    public record Member(
+            String id,
+            String name,
+            List<String> peerUrls,
+            Optional<String> endpoint,
+            Optional<String> version) {
+        public Member {
+            peerUrls = List.copyOf(peerUrls);
+        }
+    }
+
+    /// Returns this record if it was made with these endpoints, and otherwise [#NONE].
+    public KnownMembers ifFrom(List<URI> endpoints) {
+        return seeds.equals(endpoints.stream().map(URI::toString).toList()) ? this : NONE;
+    }
+
+    Optional<Member> member(MemberId id) {
+        return members.stream().filter(member -> member.id().equals(id.toString())).findFirst();
+    }
+}

@@ -1,0 +1,180 @@
+package dev.quorate.tests.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.Ports;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.RunningCommand;
+
+import org.awaitility.Awaitility;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+
+/// An external cluster that is adopted as `prod`, with a directory store.
+final class AdoptedCluster {
+    private static final JsonMapper JSON = new JsonMapper();
+
+    private final Quorate quorate;
+    private final ExternalEtcd etcd;
+    private final Path directory;
+    private final int metricsPort = Ports.free();
+
+    /// Adopts the cluster through its first member only, and makes the archiver flush every second.
+    AdoptedCluster(Quorate quorate, ExternalEtcd etcd, Path directory) throws IOException {
+        this.quorate = quorate;
+        this.etcd = etcd;
+        this.directory = directory;
+        var flags = new ArrayList<>(etcd.adoptFlags());
+        flags.set(0, "--endpoints=" + etcd.urls().getFirst());
+        quorate.succeed(adopt(flags, Files.createDirectories(directory.resolve("store"))));
+        edit("flushEvery: 5s", "flushEvery: 1s");
+        // A scheduled snapshot at the full hour would change the number of backups.
+        edit("snapshots:\n", "snapshots:\n      enabled: false\n");
+    }
+
+    static String[] adopt(List<String> flags, Path store, String... more) {
+        var arguments =
+                new ArrayList<>(
+                        List.of("cluster", "adopt", "prod", "--yes", "--store", "file://" + store));
+        arguments.addAll(flags);
+        arguments.addAll(List.of(more));
+        return arguments.toArray(String[]::new);
+    }
+
+    /// Changes the spec with `cluster apply`.
+    void edit(String from, String to) throws IOException {
+        var spec = Files.readString(quorate.home().resolve("clusters/prod/cluster.yaml"));
+        assertThat(spec).contains(from);
+        var copy = Files.writeString(directory.resolve("copy.yaml"), spec.replace(from, to));
+        quorate.succeed("cluster", "apply", "-c", "prod", "-f", copy.toString(), "--yes");
+    }
+
+    /// Starts the daemon and waits until it archives.
+    RunningCommand startDaemon() throws IOException {
+        var daemon = quorate.start("daemon", "run", "--listen", "127.0.0.1:" + metricsPort);
+        await(
+                "the archiver to stream",
+                this::archiver,
+                status -> status.path("state").asString().equals("streaming"));
+        return daemon;
+    }
+
+    String metrics() throws IOException {
+        return get("http://127.0.0.1:%d/metrics".formatted(metricsPort));
+    }
+
+    static String get(String url) throws IOException {
+        try (var in = URI.create(url).toURL().openStream()) {
+            return new String(in.readAllBytes(), UTF_8);
+        }
+    }
+
+    private JsonNode archiver() {
+        return quorate.run("backup", "archive", "status", "-c", "prod", "-o", "json")
+                .json()
+                .path("daemon");
+    }
+
+    CommandRun status(String... more) {
+        var arguments = new ArrayList<>(List.of("cluster", "status", "prod", "--deadline", "10s"));
+        arguments.addAll(List.of(more));
+        return quorate.run(arguments.toArray(String[]::new));
+    }
+
+    String lineage() {
+        return status("-o", "json").json().path("lineage").asString();
+    }
+
+    JsonNode window() {
+        return quorate.run("backup", "window", "-c", "prod", "-o", "json").json();
+    }
+
+    /// Writes a key and returns the revision.
+    long put(String key, String value) throws IOException, InterruptedException {
+        return JSON.readTree(etcd.etcdctl("put", key, value, "-w", "json"))
+                .path("header")
+                .path("revision")
+                .asLong();
+    }
+
+    /// Writes a new key, waits until it is archived, and checks that the latest point equals the
+    /// live cluster.
+    ///
+    /// @return the key's revision
+    long assertArchivesWrites() throws IOException, InterruptedException {
+        var key = "/k/" + UUID.randomUUID();
+        long revision = put(key, "value");
+        await(
+                "revision " + revision + " in the store",
+                () -> restored("--latest"),
+                keys -> keys.containsKey(key));
+        assertThat(restored("--latest")).isEqualTo(live());
+        return revision;
+    }
+
+    Map<String, String> live() throws IOException, InterruptedException {
+        var keys = new TreeMap<String, String>();
+        JSON.readTree(etcd.etcdctl("get", "", "--prefix", "-w", "json"))
+                .path("kvs")
+                .forEach(pair -> keys.put(decode(pair.path("key")), decode(pair.path("value"))));
+        return keys;
+    }
+
+    /// Returns all keys at a restore target, or none if it cannot be restored.
+    Map<String, String> restored(String... target) throws IOException {
+        var file = directory.resolve(UUID.randomUUID() + ".jsonl");
+        var arguments =
+                new ArrayList<>(
+                        List.of(
+                                "restore",
+                                "keys",
+                                "-c",
+                                "prod",
+                                "--prefix",
+                                "",
+                                "--to-file",
+                                file.toString()));
+        arguments.addAll(List.of(target));
+        var keys = new TreeMap<String, String>();
+        if (quorate.run(arguments.toArray(String[]::new)).exitCode() == 0) {
+            Files.readAllLines(file).stream()
+                    .map(JSON::readTree)
+                    .forEach(item ->
+                            keys.put(
+                                    decode(item.path("keyBase64")),
+                                    decode(item.path("valueBase64"))));
+        }
+        return keys;
+    }
+
+    private static String decode(JsonNode base64) {
+        return new String(Base64.getDecoder().decode(base64.asString()), UTF_8);
+    }
+
+    static <T> T await(String what, Callable<T> value, Predicate<T> condition) {
+        return Awaitility.await(what)
+                .atMost(Duration.ofMinutes(2))
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(300))
+                .until(value, condition);
+    }
+}

@@ -1,0 +1,425 @@
+package dev.quorate.tests.adoption;
+
+import static dev.quorate.tests.adoption.AdoptedCluster.adopt;
+import static dev.quorate.tests.adoption.AdoptedCluster.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.ExternalEtcd.Transport;
+import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.Ports;
+import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import tools.jackson.databind.json.JsonMapper;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Tests `cluster adopt`, `cluster forget` and the other commands on an adopted cluster.
+class AdoptionIT {
+    private static final String VERSION = "3.6.16";
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+
+    @TempDir private Path directory;
+
+    private Path store;
+
+    @BeforeEach
+    void createStore() throws IOException {
+        store = Files.createDirectories(directory.resolve("store"));
+    }
+
+    private ExternalEtcd etcd(Transport transport, String... flags) throws IOException {
+        return ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, transport, flags);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void takesAVerifiedBackupThatAnotherMachineCanRestore(Transport transport) throws Exception {
+        try (var etcd = etcd(transport)) {
+            etcd.etcdctl("put", "key", "value");
+
+            var run = quorate.succeed(adopt(etcd.adoptFlags(), store));
+
+            assertThat(run.out())
+                    .contains(
+                            "Cluster \"prod\" adopted",
+                            "revision 2 (verified: hashkv)",
+                            "Signing key: SHA256:");
+            assertThat(run.err()).contains("contain every secret");
+            assertThat(run.err().contains("plain HTTP")).isEqualTo(transport == Transport.PLAIN);
+            var command =
+                    run.out()
+                            .lines()
+                            .map(String::strip)
+                            .filter(line -> line.startsWith("quorate restore run"))
+                            .findFirst()
+                            .orElseThrow();
+            shell("QUORATE_HOME=%s %s".formatted(directory.resolve("empty"), command));
+            assertThat(
+                            quorate.succeed(
+                                            "snapshot",
+                                            "verify",
+                                            directory.resolve("prod.db").toString())
+                                    .out())
+                    .contains("revision 1000000002, 1 key");
+        }
+    }
+
+    @Test
+    void savesAPasswordFromTheEnvironmentOnlyInItsOwnFile() throws Exception {
+        try (var etcd = etcd(Transport.PLAIN).enableAuth()) {
+            etcd.etcdctl("put", "key", "value");
+            var cli =
+                    new InProcessCli(
+                            quorate.home(),
+                            InstantSource.system(),
+                            Map.of(
+                                    "ETCDCTL_ENDPOINTS",
+                                    etcd.urls().getFirst().toString(),
+                                    "ETCDCTL_USER",
+                                    "root:" + ExternalEtcd.PASSWORD));
+
+            var run = cli.succeed(adopt(List.of(), store, "-v"));
+
+            assertThat(run.toString()).doesNotContain(ExternalEtcd.PASSWORD);
+            var saved = quorate.home().resolve("clusters/prod/password");
+            assertThat(filesContaining(ExternalEtcd.PASSWORD, quorate.home(), store))
+                    .containsExactly(saved);
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(saved)))
+                    .isEqualTo("rw-------");
+            quorate.succeed("dr", "drill", "-c", "prod");
+            quorate.succeed(
+                    "restore",
+                    "run",
+                    "-c",
+                    "prod",
+                    "--latest",
+                    "--as",
+                    "copy",
+                    "--local",
+                    "1",
+                    "--yes");
+            quorate.succeed("certs", "renew", "-c", "copy", "--all", "--yes");
+            quorate.succeed("backup", "now", "-c", "copy");
+
+            quorate.succeed("cluster", "forget", "prod", "--yes");
+            assertThat(saved).doesNotExist();
+        }
+    }
+
+    @Test
+    void encryptsBackupsForARecipient() throws Exception {
+        try (var etcd = etcd(Transport.PLAIN)) {
+            etcd.etcdctl("put", "key", "value");
+            var recipient =
+                    shell("age-keygen -o identity.txt 2>/dev/null; age-keygen -y identity.txt")
+                            .strip();
+
+            var run =
+                    quorate.succeed(
+                            adopt(
+                                    etcd.adoptFlags(),
+                                    store,
+                                    "--recipient",
+                                    recipient,
+                                    "-o",
+                                    "json"));
+
+            assertThat(run.err()).doesNotContain("every secret");
+            assertThat(
+                            run.json()
+                                    .path("backup")
+                                    .path("encryption")
+                                    .path("recipients")
+                                    .get(0)
+                                    .asString())
+                    .isEqualTo(recipient);
+            shell(
+                    "QUORATE_HOME=%s %s"
+                            .formatted(
+                                    directory.resolve("empty"),
+                                    run.json().path("restoreCommand").asString()));
+            assertThat(directory.resolve("prod.db")).isNotEmptyFile();
+        }
+    }
+
+    @Test
+    void registersNothingIfACheckFails() throws Exception {
+        try (var etcd = etcd(Transport.PLAIN).enableAuth()) {
+            var wrong =
+                    new InProcessCli(
+                            quorate.home(),
+                            InstantSource.system(),
+                            Map.of("ETCDCTL_USER", "root", "ETCDCTL_PASSWORD", "not-the-password"));
+            var endpoint = List.of("--endpoints=" + etcd.urls().getFirst());
+            var identity = "AGE-SECRET-KEY-1" + "Q".repeat(58);
+
+            wrong.run(adopt(endpoint, store))
+                    .expectRefusal(2, "wrong user name or password", "Nothing was registered.");
+            quorate.run(adopt(List.of("--endpoints=127.0.0.1:" + Ports.free()), store))
+                    .expectRefusal(10, "Nothing was registered.");
+            var missing = quorate.run(adopt(etcd.adoptFlags(), directory.resolve("missing")));
+            assertThat(missing.exitCode()).isNotZero();
+            assertThat(missing.err()).contains("missing", "Nothing was registered.");
+            assertThat(
+                            quorate.run(adopt(etcd.adoptFlags(), store, "--recipient", identity))
+                                    .expect(2)
+                                    .err())
+                    .doesNotContain(identity);
+            quorate.run(
+                            Stream.of(adopt(etcd.adoptFlags(), store))
+                                    .filter(word -> !word.equals("--yes"))
+                                    .toArray(String[]::new))
+                    .expectRefusal(7, "--yes");
+            quorate.succeed(adopt(etcd.adoptFlags(), store, "--dry-run"));
+
+            assertThat(quorate.home().resolve("clusters")).doesNotExist();
+            assertThat(filesContaining("not-the-password", quorate.home())).isEmpty();
+            assertThat(store).isEmptyDirectory();
+
+            new InProcessCli(directory.resolve("elsewhere"))
+                    .succeed(adopt(etcd.adoptFlags(), store));
+            quorate.run(adopt(etcd.adoptFlags(), store))
+                    .expectRefusal(6, "already has backups", "Nothing was registered.");
+            assertThat(quorate.home().resolve("clusters")).doesNotExist();
+        }
+    }
+
+    @Test
+    void refusesCommandsThatNeedOwnership() throws Exception {
+        try (var etcd = etcd(Transport.PLAIN)) {
+            var spec =
+                    Files.writeString(
+                            directory.resolve("prod.yaml"),
+                            """
+                            apiVersion: quorate.dev/v1
+                            kind: EtcdCluster
+                            metadata: {name: prod}
+                            spec:
+                              external: {endpoints: ["%s"], installation: k3s}
+                            """
+                                    .formatted(etcd.urls().getFirst()));
+            quorate.succeed("cluster", "create", "-f", spec.toString());
+
+            for (var command :
+                    List.of(
+                            "cluster apply",
+                            "cluster plan",
+                            "cluster scale 3",
+                            "cluster leader move",
+                            "cluster destroy --confirm prod",
+                            "cluster pause --reason test",
+                            "cluster resume",
+                            "member add",
+                            "member remove m1",
+                            "member replace m1",
+                            "member promote m1",
+                            "member start",
+                            "member stop m1",
+                            "member restart",
+                            "member logs m1",
+                            "member quarantine list",
+                            "certs status",
+                            "certs renew")) {
+                quorate.run((command + " -c prod").split(" "))
+                        .expectRefusal(6, "is external", "k3s");
+            }
+
+            assertThat(etcd.member(1).isRunning()).isTrue();
+            assertThat(
+                            quorate.succeed("etcdctl", "-c", "prod", "--", "endpoint", "health")
+                                    .exitCode())
+                    .isZero();
+            assertThat(quorate.succeed("dr", "runbook", "-c", "prod").out())
+                    .contains("k3s server --cluster-reset", "server/token")
+                    .doesNotContain("member replace");
+            assertThat(quorate.succeed("backup", "schedule", "list", "-c", "prod").out())
+                    .contains("snapshot", "verification", "retention");
+        }
+    }
+
+    @Test
+    void forgetsAClusterButKeepsItsBackups() throws Exception {
+        try (var etcd = etcd(Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            prod.startDaemon();
+            prod.assertArchivesWrites();
+            var data = prod.live();
+            var lineage = prod.lineage();
+            assertThat(prod.metrics())
+                    .contains(
+                            "quorate_cluster_has_quorum{cluster=\"prod\"} 1",
+                            "quorate_member_healthy{cluster=\"prod\",member=\"m1\"} 1")
+                    .doesNotContain("quorate_cluster_members_desired{");
+            quorate.run(adopt(etcd.adoptFlags(), store))
+                    .expectRefusal(6, "already adopted with different settings");
+
+            quorate.succeed("cluster", "forget", "prod", "--yes");
+
+            await(
+                    "the daemon to drop the cluster",
+                    prod::metrics,
+                    text -> !text.contains("cluster=\"prod\""));
+            prod.status().expectRefusal(5, "was forgotten");
+            assertThat(quorate.succeed("cluster", "list", "--all").out()).contains("FORGOTTEN");
+            assertThat(prod.restored("--latest")).isEqualTo(data);
+
+            quorate.succeed(adopt(etcd.adoptFlags(), store));
+            quorate.succeed(adopt(etcd.adoptFlags(), store));
+
+            prod.assertArchivesWrites();
+            assertThat(prod.lineage()).isEqualTo(lineage);
+        }
+    }
+
+    @Test
+    void writesNothingAndHashesOnlyWithSnapshots() throws Exception {
+        try (var etcd = etcd(Transport.PLAIN)) {
+            var lease = etcd.etcdctl("lease", "grant", "3600").split(" ")[1];
+            etcd.etcdctl("put", "compacted", "value");
+            etcd.etcdctl("put", "leased", "value", "--lease", lease);
+            etcd.etcdctl("compact", "3");
+            etcd.etcdctl("put", "key", "value");
+            var before = state(etcd);
+
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            prod.startDaemon();
+            quorate.succeed("backup", "now", "-c", "prod", "--wait");
+            quorate.succeed("backup", "verify", "-c", "prod", "--all");
+            quorate.succeed("backup", "prune", "-c", "prod", "--yes");
+            quorate.succeed("dr", "drill", "-c", "prod");
+            prod.status().expect(0);
+
+            assertThat(state(etcd)).isEqualTo(before);
+            var backups =
+                    quorate.succeed("backup", "list", "-c", "prod", "-o", "json")
+                            .json()
+                            .path("items")
+                            .size();
+            assertThat(metric(etcd, "grpc_server_started_total\\{grpc_method=\"HashKV\"[^}]*}"))
+                    .isEqualTo(backups);
+
+            etcd.etcdctl("del", "key");
+            quorate.succeed(
+                    "restore",
+                    "keys",
+                    "-c",
+                    "prod",
+                    "--prefix",
+                    "key",
+                    "--to-revision",
+                    "4",
+                    "--into",
+                    "prod",
+                    "--yes");
+            assertThat(prod.live()).containsEntry("key", "value");
+        }
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
+    void backsUpAndRestoresToAFileWithoutAnyEtcdBinary(String version) throws Exception {
+        try (var etcd =
+                ExternalEtcd.start(version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)
+                        .enableAuth()) {
+            etcd.etcdctl("put", "key", "value");
+            var cache = directory.resolve("cache");
+            var bare =
+                    new InProcessCli(
+                            quorate.home(),
+                            InstantSource.system(),
+                            Map.of(
+                                    "QUORATE_CACHE",
+                                    cache.toString(),
+                                    "QUORATE_ETCD_BIN",
+                                    "",
+                                    "PATH",
+                                    ""));
+
+            bare.succeed(adopt(etcd.adoptFlags(), store));
+            bare.succeed(
+                    "restore",
+                    "run",
+                    "-c",
+                    "prod",
+                    "--latest",
+                    "--to-file",
+                    directory.resolve("x.db").toString(),
+                    "--yes");
+
+            assertThat(cache).doesNotExist();
+            quorate.succeed("dr", "drill", "-c", "prod");
+        }
+    }
+
+    /// Returns the revision, the compaction point, the leases and the alarms.
+    private static List<Object> state(ExternalEtcd etcd) throws Exception {
+        var header =
+                new JsonMapper().readTree(etcd.etcdctl("get", "key", "-w", "json")).path("header");
+        return List.of(
+                header.path("revision").asLong(),
+                metric(etcd, "etcd_debugging_mvcc_compact_revision"),
+                etcd.etcdctl("lease", "list"),
+                etcd.etcdctl("alarm", "list"));
+    }
+
+    private static long metric(ExternalEtcd etcd, String series) throws IOException {
+        var matcher =
+                Pattern.compile("(?m)^" + series + " (\\d+)$")
+                        .matcher(AdoptedCluster.get(etcd.urls().getFirst() + "/metrics"));
+        assertThat(matcher.find()).as(series).isTrue();
+        return Long.parseLong(matcher.group(1));
+    }
+
+    private static List<Path> filesContaining(String text, Path... roots) throws IOException {
+        var found = new ArrayList<Path>();
+        for (var root : roots) {
+            try (var files = Files.walk(root)) {
+                for (var file : files.filter(Files::isRegularFile).toList()) {
+                    if (Files.readString(file, ISO_8859_1).contains(text)) {
+                        found.add(file);
+                    }
+                }
+            }
+        }
+        return found;
+    }
+
+    /// Runs a command line as printed, in the test's directory.
+    private String shell(String command) throws IOException, InterruptedException {
+        var builder =
+                new ProcessBuilder("sh", "-ec", command)
+                        .directory(directory.toFile())
+                        .redirectErrorStream(true);
+        builder.environment().putAll(quorate.environment());
+        builder.environment()
+                .merge("PATH", Quorate.binDirectory().toString(), (path, bin) -> bin + ":" + path);
+        var process = builder.start();
+        var output = new String(process.getInputStream().readAllBytes(), ISO_8859_1);
+        assertThat(process.waitFor()).as("%s%n%s", command, output).isZero();
+        return output;
+    }
+}

@@ -1,0 +1,248 @@
+package dev.quorate.tests.adoption;
+
+import static dev.quorate.tests.adoption.AdoptedCluster.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.ExternalEtcd.Transport;
+import dev.quorate.tests.fixture.Ports;
+import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.Map;
+
+/// Tests that Quorate follows what the owner of an external cluster does, without help.
+class OwnerChangesIT {
+    private static final String VERSION = "3.6.16";
+    private static final String NEW_LINEAGE = "restored or re-created outside Quorate";
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+
+    @TempDir private Path directory;
+
+    private ExternalEtcd etcd(int members, Transport transport, String... flags) throws Exception {
+        return ExternalEtcd.start(VERSION, directory.resolve("etcd"), members, transport, flags);
+    }
+
+    @Test
+    void followsMembersAfterTheAdoptedEndpointIsRemoved() throws Exception {
+        try (var etcd = etcd(3, Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            prod.startDaemon();
+            var lineage = prod.lineage();
+
+            etcd.addMember();
+            etcd.removeMember(etcd.member(1));
+
+            prod.assertArchivesWrites();
+            var members = quorate.run("member", "list", "-c", "prod", "-o", "json").json();
+            assertThat(members.path("items").findValuesAsString("name"))
+                    .containsExactly("m2", "m3", "m4");
+            assertThat(prod.status().expect(0).out()).contains("3/3 healthy");
+
+            etcd.member(4).kill();
+            etcd.awaitReady();
+
+            assertThat(prod.status().expect(3).out())
+                    .contains("m4 is not responding", "the next failure loses quorum");
+            prod.assertArchivesWrites();
+            assertThat(prod.lineage()).isEqualTo(lineage);
+            assertThat(prod.window().path("gaps")).isEmpty();
+        }
+    }
+
+    @Test
+    void usesTheEndpointsThatWorkIfAdvertisedOnesLeadElsewhere() throws Exception {
+        try (var etcd = etcd(3, Transport.PLAIN);
+                var other =
+                        ExternalEtcd.start(
+                                VERSION, directory.resolve("other"), 1, Transport.PLAIN)) {
+            etcd.advertise(etcd.member(1), "http://127.0.0.1:" + Ports.free());
+            etcd.advertise(etcd.member(2), other.member(1).clientUrl());
+            etcd.advertise(etcd.member(3), etcd.member(1).clientUrl());
+            other.etcdctl("put", "foreign", "value");
+            etcd.etcdctl("put", "own", "value");
+
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+
+            assertThat(prod.restored("--latest")).isEqualTo(Map.of("own", "value"));
+            var status = prod.status().expect(0);
+            assertThat(status.out())
+                    .contains(
+                            "at least 2/3 healthy",
+                            "the health of m2 is unknown",
+                            "the health of m3 is unknown");
+            assertThat(status.err().replaceAll("\\s+", " "))
+                    .contains("belongs to cluster", "is served by member");
+        }
+    }
+
+    @Test
+    void opensNewLineagesWhenTheClusterIsRecreatedOrRestored() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            for (var i = 0; i < 5; i++) {
+                prod.put("/old/" + i, "value");
+            }
+            quorate.succeed("backup", "now", "-c", "prod");
+            var daemon = prod.startDaemon();
+            long last = prod.assertArchivesWrites();
+            var first = prod.lineage();
+            var data = prod.live();
+            var snapshot = directory.resolve("old.db");
+            etcd.etcdctl("snapshot", "save", snapshot.toString());
+
+            etcd.recreate();
+
+            var second = await("a new lineage", prod::lineage, lineage -> !lineage.equals(first));
+            assertThat(second).as("the cluster ID is the same").startsWith(first.substring(0, 16));
+            prod.assertArchivesWrites();
+            assertThat(prod.restored("--to-revision", first + "@" + last)).isEqualTo(data);
+            assertThat(prod.status().out()).contains(NEW_LINEAGE);
+            assertThat(quorate.succeed("cluster", "history", "prod").out()).contains(NEW_LINEAGE);
+            assertThat(daemon.errors()).contains(NEW_LINEAGE);
+            var plan =
+                    quorate.succeed(
+                            "restore",
+                            "plan",
+                            "-c",
+                            "prod",
+                            "--latest",
+                            "--to-file",
+                            directory.resolve("x.db").toString());
+            assertThat(plan.out() + plan.err()).contains(first + "@" + last);
+
+            etcd.restore(snapshot, "--initial-cluster-token=another");
+
+            await(
+                    "a third lineage",
+                    () -> prod.status().out().replaceAll("\\s+", " "),
+                    text -> text.contains("its ID changed"));
+            prod.assertArchivesWrites();
+            assertThat(prod.lineage()).doesNotStartWith(first.substring(0, 16));
+            quorate.succeed("backup", "verify", "-c", "prod", "--all");
+        }
+    }
+
+    @Test
+    void detectsAnotherHistoryAtAHigherRevisionWithoutTheDaemon() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            etcd.etcdctl("put", "key", "first history");
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            var first = prod.lineage();
+            prod.put("key", "first history, continued");
+            assertThat(quorate.succeed("backup", "now", "-c", "prod").err())
+                    .doesNotContain(NEW_LINEAGE);
+
+            etcd.recreate();
+            for (var i = 0; i < 3; i++) {
+                prod.put("key", "second history " + i);
+            }
+            var backup = quorate.run("backup", "now", "-c", "prod");
+
+            assertThat(backup.err()).contains(NEW_LINEAGE).doesNotContain("suspect");
+            assertThat(prod.lineage()).isNotEqualTo(first);
+            assertThat(prod.restored("--latest")).isEqualTo(prod.live());
+            assertThat(prod.restored("--to-revision", first + "@2"))
+                    .containsEntry("key", "first history");
+        }
+    }
+
+    @Tag("full")
+    @Test
+    void detectsALastRevisionThatReadsBackDifferently() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            var daemon = prod.startDaemon();
+            long last = prod.assertArchivesWrites();
+            var first = prod.lineage();
+            daemon.kill();
+            etcd.recreate();
+            while (prod.put("other", "history") <= last) {}
+
+            prod.startDaemon();
+
+            prod.assertArchivesWrites();
+            assertThat(prod.lineage()).isNotEqualTo(first);
+        }
+    }
+
+    @Tag("full")
+    @Test
+    void doesNotAppendAnotherHistoryToASnapshotWithoutSegments() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            etcd.etcdctl("put", "/other", "history");
+            var snapshot = directory.resolve("other.db");
+            etcd.etcdctl("snapshot", "save", snapshot.toString());
+            etcd.recreate();
+            etcd.etcdctl("put", "/own", "history");
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            prod.startDaemon();
+            var first = prod.lineage();
+
+            etcd.restore(snapshot);
+
+            prod.assertArchivesWrites();
+            assertThat(prod.lineage()).isNotEqualTo(first).startsWith(first.substring(0, 16));
+        }
+    }
+
+    @Tag("full")
+    @Test
+    void archivesThroughCompactionAndRecordsAGapAfterAnOutage() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            var daemon = prod.startDaemon();
+            var lineage = prod.lineage();
+            long previous = prod.assertArchivesWrites();
+            for (var i = 0; i < 3; i++) {
+                // Like kube-apiserver, compact to the revision of the previous round.
+                long current = prod.put("/round", "r" + i);
+                etcd.etcdctl("compact", Long.toString(previous));
+                previous = current;
+            }
+            long archived = prod.assertArchivesWrites();
+            assertThat(prod.window().path("gaps")).isEmpty();
+            daemon.kill();
+            prod.put("/missed", "1");
+            prod.put("/missed", "2");
+            etcd.etcdctl("compact", Long.toString(prod.put("/missed", "3")));
+
+            prod.startDaemon();
+
+            prod.assertArchivesWrites();
+            var gap = prod.window().path("gaps").get(0);
+            assertThat(gap.path("firstRevision").asLong()).isEqualTo(archived + 1);
+            assertThat(gap.path("reasons").toString()).contains("compacted");
+            assertThat(prod.lineage()).isEqualTo(lineage);
+        }
+    }
+
+    @Tag("full")
+    @Test
+    void archivesThroughCertificateRenewalAndAnUpgrade() throws Exception {
+        try (var etcd =
+                ExternalEtcd.start("3.5.35", directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            prod.startDaemon();
+            prod.assertArchivesWrites();
+            var lineage = prod.lineage();
+
+            etcd.replaceCa();
+            prod.assertArchivesWrites();
+            etcd.restart(etcd.member(1), VERSION);
+            prod.assertArchivesWrites();
+
+            assertThat(prod.status().expect(0).out()).contains("(etcd 3.6.16, external)");
+            assertThat(prod.lineage()).isEqualTo(lineage);
+            assertThat(prod.window().path("gaps")).isEmpty();
+            quorate.succeed("dr", "drill", "-c", "prod");
+        }
+    }
+}
