@@ -7,6 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.quorate.app.AppContext;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ClusterArchiver;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -28,10 +33,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -313,13 +320,7 @@ class AdoptionIT {
             prod.status().expect(0);
 
             assertThat(state(etcd)).isEqualTo(before);
-            var backups =
-                    quorate.succeed("backup", "list", "-c", "prod", "-o", "json")
-                            .json()
-                            .path("items")
-                            .size();
-            assertThat(metric(etcd, "grpc_server_started_total\\{grpc_method=\"HashKV\"[^}]*}"))
-                    .isEqualTo(backups);
+            assertThat(metric(etcd, calls("HashKV"))).isEqualTo(backups());
 
             etcd.etcdctl("del", "key");
             quorate.succeed(
@@ -335,6 +336,46 @@ class AdoptionIT {
                     "prod",
                     "--yes");
             assertThat(prod.live()).containsEntry("key", "value");
+        }
+    }
+
+    @Test
+    void doesNotSampleHashKvOnTheOnlyMember() throws Exception {
+        try (var etcd = etcd(Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            var address = new StoreAddress.Directory(store);
+            var app = new AppContext(quorate.environment(), InstantSource.system());
+            var often =
+                    ArchiveSettings.DEFAULT
+                            .withFlush(Duration.ofMillis(100), 1 << 20)
+                            .withPolling(Duration.ofMillis(20), Duration.ofMillis(20));
+            try (var cluster = app.open("prod");
+                    var opened = Stores.open(address);
+                    var archiving =
+                            ClusterArchiver.of(
+                                    cluster,
+                                    new ClusterArchiver.Context(
+                                            opened, address, "test", "test", () -> {}, app.clock()),
+                                    often);
+                    var thread = Executors.newSingleThreadExecutor()) {
+                var running =
+                        thread.submit(() -> {
+                            archiving.archiver().run();
+                            return null;
+                        });
+                try {
+                    prod.assertArchivesWrites();
+                    var polls = metric(etcd, calls("Range"));
+                    await(
+                            "many polls",
+                            () -> metric(etcd, calls("Range")),
+                            count -> count > polls + 50);
+                } finally {
+                    archiving.archiver().stop();
+                }
+                running.get();
+            }
+            assertThat(metric(etcd, calls("HashKV"))).isEqualTo(backups());
         }
     }
 
@@ -384,6 +425,17 @@ class AdoptionIT {
                 metric(etcd, "etcd_debugging_mvcc_compact_revision"),
                 etcd.etcdctl("lease", "list"),
                 etcd.etcdctl("alarm", "list"));
+    }
+
+    private int backups() {
+        return quorate.succeed("backup", "list", "-c", "prod", "-o", "json")
+                .json()
+                .path("items")
+                .size();
+    }
+
+    private static String calls(String method) {
+        return "grpc_server_started_total\\{grpc_method=\"%s\"[^}]*}".formatted(method);
     }
 
     private static long metric(ExternalEtcd etcd, String series) throws IOException {
