@@ -46,7 +46,7 @@ final class AdoptionProgram {
                     file,
                     file.getFileSystem()
                             .getUserPrincipalLookupService()
-                            .lookupPrincipalByName("nobody"));
+                            .lookupPrincipalByName("65534"));
         }
         Files.setPosixFilePermissions(file, Set.of());
         return Files.getOwner(file).getName();

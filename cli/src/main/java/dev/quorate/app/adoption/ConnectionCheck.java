@@ -22,13 +22,11 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 
 /// Checks that Quorate can back up an external cluster with the given settings, and names the cause
@@ -80,12 +78,12 @@ public final class ConnectionCheck {
     }
 
     private Result checkAll() throws InterruptedException {
-        Map<URI, Future<Response>> pending = new LinkedHashMap<>();
+        List<Callable<Response>> checks =
+                spec.endpoints().stream().<Callable<Response>>map(url -> () -> check(url)).toList();
         var responses = new ArrayList<Response>();
         var warnings = new ArrayList<String>();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            spec.endpoints().forEach(url -> pending.put(url, threads.submit(() -> check(url))));
-            for (var response : pending.values()) {
+            for (var response : threads.invokeAll(checks)) {
                 try {
                     responses.add(response.get());
                 } catch (ExecutionException e) {
