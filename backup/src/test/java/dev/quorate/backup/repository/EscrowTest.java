@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.StateDirectory;
 
@@ -43,7 +44,17 @@ class EscrowTest {
         Files.writeString(directory.resolve("records/indexes.json"), "x".repeat(513));
         Files.writeString(directory.resolve("records/segments"), "a cache");
         Files.writeString(directory.resolve("scratch/large.db"), "not this");
-        return new FileClusterState(directory);
+        var state = new FileClusterState(directory);
+        state.write(
+                new ClusterRecord(
+                        ClusterRecord.FORMAT,
+                        "prod",
+                        "uid",
+                        "prod-1",
+                        Instant.EPOCH,
+                        ClusterRecord.State.ACTIVE,
+                        ""));
+        return state;
     }
 
     @Test
