@@ -49,6 +49,7 @@
         <jackson.version>3.2.4</jackson.version>
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <jetcd.version>0.8.7</jetcd.version>
+        <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
         <jspecify.version>1.0.0</jspecify.version>
         <logback.version>1.6.6</logback.version>
         <prometheus.version>1.10.0</prometheus.version>
@@ -62,6 +63,7 @@
         <s3proxy.version>4.1.0</s3proxy.version>
         <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
         <slf4j.version>2.0.20</slf4j.version>
+        <testcontainers.version>2.0.5</testcontainers.version>
         <jagged.version>1.0.0</jagged.version>
         <zstd.version>1.5.7-28</zstd.version>
 
@@ -185,6 +187,16 @@
                 <groupId>io.etcd</groupId>
                 <artifactId>jetcd-core</artifactId>
                 <version>${jetcd.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.etcd</groupId>
+                <artifactId>jetcd-launcher</artifactId>
+                <version>${jetcd-launcher.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.testcontainers</groupId>
+                <artifactId>testcontainers</artifactId>
+                <version>${testcontainers.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.assertj</groupId>
@@ -344,11 +356,6 @@
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-dependency-plugin</artifactId>
                     <version>3.11.0</version>
-                </plugin>
-                <plugin>
-                    <groupId>org.apache.maven.plugins</groupId>
-                    <artifactId>maven-assembly-plugin</artifactId>
-                    <version>3.7.1</version>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>

@@ -139,28 +139,28 @@
 
     <profiles>
         <profile>
-            <!-- Builds a relocatable package, target/quorate-VERSION.tar.gz, with bin, lib and docs. -->
+            <!-- Builds a .deb and a .tar.gz in target, each with a Java runtime. -->
             <id>dist</id>
             <build>
                 <plugins>
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-assembly-plugin</artifactId>
+                        <artifactId>maven-antrun-plugin</artifactId>
                         <executions>
                             <execution>
-                                <id>package</id>
+                                <id>packages</id>
                                 <phase>package</phase>
                                 <goals>
-                                    <goal>single</goal>
+                                    <goal>run</goal>
                                 </goals>
                                 <configuration>
-                                    <descriptors>
-                                        <descriptor>src/assembly/package.xml</descriptor>
-                                    </descriptors>
-                                    <finalName>quorate-${project.version}</finalName>
-                                    <appendAssemblyId>false</appendAssemblyId>
-                                    <attach>false</attach>
-                                    <tarLongFileMode>posix</tarLongFileMode>
+                                    <target>
+                                        <exec executable="${project.basedir}/src/dist/build" failonerror="true">
+                                            <arg value="${lib.directory}/quorate.jar"/>
+                                            <arg value="${project.version}"/>
+                                            <arg value="${project.build.directory}"/>
+                                        </exec>
+                                    </target>
                                 </configuration>
                             </execution>
                         </executions>

@@ -59,6 +59,17 @@
             <artifactId>awaitility</artifactId>
             <scope>test</scope>
         </dependency>
+        <!-- Runs etcd in Docker containers. Neither library depends on Netty or gRPC. -->
+        <dependency>
+            <groupId>io.etcd</groupId>
+            <artifactId>jetcd-launcher</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.testcontainers</groupId>
+            <artifactId>testcontainers</artifactId>
+            <scope>test</scope>
+        </dependency>
         <!-- The simulation's model of etcd, which is compared with real etcd. -->
         <dependency>
             <groupId>dev.quorate</groupId>
@@ -107,6 +118,10 @@
                         -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput
                         -XX:CompilerDirectivesFile=${project.basedir}/hot-methods.json
                     </argLine>
+                    <environmentVariables>
+                        <!-- Testcontainers would pull an image to clean up. The tests delete the whole engine. -->
+                        <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
+                    </environmentVariables>
                     <systemPropertyVariables>
                         <quorate.root>${repository.root}</quorate.root>
                     </systemPropertyVariables>

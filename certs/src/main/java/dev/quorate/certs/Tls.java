@@ -5,10 +5,10 @@ import dev.quorate.OperatorException;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.GeneralName;
-import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -20,6 +20,7 @@ import java.util.Optional;
 
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -27,6 +28,14 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// Configures the JDK's TLS from PEM files and certificates instead of key store files, and reads
 /// the names in certificates.
 public final class Tls {
+    /// The bundles of Debian and Ubuntu, Red Hat, SUSE, and Alpine and macOS.
+    private static final List<String> BUNDLES =
+            List.of(
+                    "/etc/ssl/certs/ca-certificates.crt",
+                    "/etc/pki/tls/certs/ca-bundle.crt",
+                    "/etc/ssl/ca-bundle.pem",
+                    "/etc/ssl/cert.pem");
+
     private Tls() {}
 
     /// The TLS versions that etcd accepts.
@@ -84,11 +93,6 @@ public final class Tls {
         return PemFile.anyCertificates(file);
     }
 
-    /// Returns the CAs that this machine trusts.
-    public static List<X509Certificate> machineCas() {
-        return List.of(trustManagerOf(null).getAcceptedIssuers());
-    }
-
     /// Returns a trust manager for the CA certificates in a PEM file.
     ///
     /// @throws OperatorException if the file is unusable
@@ -128,6 +132,35 @@ public final class Tls {
                 .anyMatch(name -> name.equalsIgnoreCase(wanted) || name.equalsIgnoreCase(wildcard));
     }
 
+    /// Returns the CAs in `SSL_CERT_FILE`, or else in the system's bundle.
+    ///
+    /// @throws OperatorException if there is no bundle, or it is unusable
+    public static List<X509Certificate> machineCas() throws IOException {
+        var bundle =
+                Optional.ofNullable(System.getenv("SSL_CERT_FILE"))
+                        .filter(file -> !file.isEmpty())
+                        .map(Path::of)
+                        .or(() -> BUNDLES.stream().map(Path::of).filter(Files::exists).findFirst())
+                        .orElseThrow(() ->
+                                FileProblem.CERT_FILE_MISSING.at(
+                                        Path.of(BUNDLES.getFirst()),
+                                        "is missing, so no CA is trusted on this machine",
+                                        "apt-get install ca-certificates  # or set SSL_CERT_FILE to"
+                                                + " a PEM file of CAs"));
+        return certificates(bundle);
+    }
+
+    /// Returns a trust manager for [#machineCas]. Every TLS client without a CA file must use it:
+    /// the Java runtime in the packages has no CAs, and most servers have no Java trust store.
+    public static X509ExtendedTrustManager systemTrustManager() throws IOException {
+        return trustManager(machineCas());
+    }
+
+    /// Returns a socket factory that uses [#systemTrustManager].
+    public static SSLSocketFactory systemSocketFactory() throws IOException {
+        return context(List.of(), systemTrustManager()).getSocketFactory();
+    }
+
     static List<KeyManager> keyManagers(TlsCredentials identity) {
         return List.of(new FixedKeyManager(identity.chain(), identity.key()));
     }
@@ -139,15 +172,7 @@ public final class Tls {
                 // Serial numbers are not unique: older kubeadm gives every CA the number 0.
                 store.setCertificateEntry("ca" + store.size(), certificate);
             }
-            return trustManagerOf(store);
-        } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("cannot use these CA certificates", e);
-        }
-    }
 
-    /// @param store null for the default CAs
-    private static X509ExtendedTrustManager trustManagerOf(@Nullable KeyStore store) {
-        try {
             var factory =
                     TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init(store);
@@ -156,7 +181,7 @@ public final class Tls {
                     .map(X509ExtendedTrustManager.class::cast)
                     .findFirst()
                     .orElseThrow(() -> new IllegalStateException("this JDK does not support PKIX"));
-        } catch (GeneralSecurityException e) {
+        } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException("cannot use these CA certificates", e);
         }
     }

@@ -1,6 +1,7 @@
 package dev.quorate.cli;
 
 import dev.quorate.cli.admin.DaemonCommand;
+import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonRunCommand;
 import dev.quorate.cli.admin.DaemonStatusCommand;
 import dev.quorate.cli.admin.DoctorCommand;
@@ -288,6 +289,7 @@ final class Commands {
         return new Noun(
                 "daemon",
                 DaemonCommand::new,
+                new Verb("install", DaemonInstallCommand::new),
                 new Verb("run", DaemonRunCommand::new),
                 new Verb("status", DaemonStatusCommand::new));
     }

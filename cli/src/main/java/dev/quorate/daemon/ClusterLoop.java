@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /// Reconciles one cluster until it is asked to stop. A failed pass is reported and retried with
 /// backoff.
@@ -19,7 +20,8 @@ final class ClusterLoop implements Runnable {
 
     private final String name;
     private final SessionFactory sessions;
-    private final Runnable onFailure;
+    private final Runnable onPass;
+    private final Consumer<String> onFailure;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final RetryDelay retry = new RetryDelay();
 
@@ -29,7 +31,8 @@ final class ClusterLoop implements Runnable {
         ReconcileSession open() throws IOException;
     }
 
-    ClusterLoop(String name, SessionFactory sessions, Runnable onFailure) {
+    ClusterLoop(String name, SessionFactory sessions, Runnable onPass, Consumer<String> onFailure) {
+        this.onPass = onPass;
         this.name = name;
         this.sessions = sessions;
         this.onFailure = onFailure;
@@ -72,19 +75,20 @@ final class ClusterLoop implements Runnable {
         try {
             var delay = session.reconcile();
             retry.reset();
+            onPass.run();
             return delay;
         } catch (OperatorException e) {
             if (e.code() == ErrorCode.LOCK_LOST) {
                 throw e;
             }
-            onFailure.run();
+            onFailure.accept(e.problem());
             session.recordFailure(e);
             return retry.next();
         }
     }
 
     private void failed(String problem, Throwable cause) throws InterruptedException {
-        onFailure.run();
+        onFailure.accept(problem);
         LOG.atError()
                 .addKeyValue("cluster", name)
                 .setCause(cause)

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -127,8 +128,20 @@ final class ClusterSupervisor implements AutoCloseable {
                 stop(name);
             }
         }
+        problems.keySet().retainAll(names);
         count.set(running.size());
         backups.update();
+    }
+
+    /// Returns whether every cluster is monitored and has been reached.
+    ServiceStatus status() {
+        return problems.entrySet().stream()
+                .findFirst()
+                .map(each ->
+                        ServiceStatus.failing(
+                                "cannot read the state of cluster \"%s\": %s"
+                                        .formatted(each.getKey(), each.getValue())))
+                .orElseGet(metrics::serviceStatus);
     }
 
     private void logUnreadable(String name, String problem) {
@@ -178,6 +191,7 @@ final class ClusterSupervisor implements AutoCloseable {
                 new ClusterLoop(
                         name,
                         () -> automation.reconcile(state, collector, binaries),
+                        collector::progressed,
                         collector::failed);
         running.put(
                 name,

@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.file.StateDirectory;
@@ -34,6 +35,7 @@ public final class Daemon {
     private final Metrics metrics;
     private final MetricsListener listener;
     private final InstantSource clock;
+    private final SystemdNotifier systemd = new SystemdNotifier();
     private final CountDownLatch stop = new CountDownLatch(1);
     private final CountDownLatch ended = new CountDownLatch(1);
 
@@ -90,6 +92,7 @@ public final class Daemon {
                         .setCause(problem)
                         .log("cannot monitor clusters, retrying: " + lastProblem + lastProblem);
             }
+            report(ServiceStatus.failing("cannot monitor clusters: " + lastProblem));
             pause(STANDBY_POLL_INTERVAL);
         }
     }
@@ -98,6 +101,7 @@ public final class Daemon {
     ///
     /// @return whether the daemon stopped in time
     public boolean stop(Duration timeout) throws InterruptedException {
+        systemd.send("STOPPING=1");
         stop.countDown();
         return ended.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -123,6 +127,7 @@ public final class Daemon {
                 if (busy.failure() != Failure.BUSY) {
                     throw busy;
                 }
+                report(ServiceStatus.failing("another daemon is active: " + busy.problem()));
                 if (!onStandby) {
                     LOG.atInfo().log("standing by: {}", busy.problem());
                     onStandby = true;
@@ -157,8 +162,18 @@ public final class Daemon {
                 metrics.heartbeat(true);
                 listener.retry();
                 clusters.update();
+                report(clusters.status());
                 pause(CLUSTER_POLL_INTERVAL);
             }
+        }
+    }
+
+    /// Called once per iteration of the main loop, so that systemd's watchdog restarts the daemon
+    /// if the main loop or all reconcile loops hang.
+    private void report(ServiceStatus status) {
+        if (!stopping()) {
+            systemd.send(
+                    "READY=1\nSTATUS=" + status.text() + (metrics.stalled() ? "" : "\nWATCHDOG=1"));
         }
     }
 

@@ -38,7 +38,8 @@ class ClusterLoopTest {
                             openings.countDown();
                             return failing.open();
                         },
-                        () -> {});
+                        () -> {},
+                        _ -> {});
         var thread = Thread.ofVirtual().start(loop);
 
         assertThat(openings.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();

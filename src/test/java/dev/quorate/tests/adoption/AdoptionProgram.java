@@ -61,14 +61,14 @@ final class AdoptionProgram {
                 isRoot()
                         ? List.of("setpriv", "--bounding-set=-dac_override,-dac_read_search")
                         : List.<String>of();
-        return run(prefix, List.of(), arguments);
+        return run(prefix, arguments);
     }
 
-    static String run(List<String> prefix, List<String> jvmOptions, List<String> arguments)
+    static String run(List<String> prefix, List<String> arguments)
             throws IOException, InterruptedException {
         var command = new ArrayList<>(prefix);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(jvmOptions);
+
         command.addAll(
                 List.of(
                         "-XX:TieredStopAtLevel=1",

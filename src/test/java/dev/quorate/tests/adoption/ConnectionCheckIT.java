@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.adoption.ConnectionCheck;
-import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.proto.ClusterGrpc;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
 import dev.quorate.manager.etcd.proto.MemberListResponse;
@@ -40,7 +39,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -209,19 +207,11 @@ class ConnectionCheckIT {
 
     @Test
     void usesTheCasOfTheMachineWithoutCaFile() throws Exception {
-        var store = KeyStore.getInstance("JKS");
-        store.load(null, null);
-        store.setCertificateEntry("ca", Tls.certificates(mutual.caFile()).getFirst());
-        var file = directory.resolve("cacerts");
-        try (var out = Files.newOutputStream(file)) {
-            store.store(out, "changeit".toCharArray());
-        }
+
         var flags =
                 mutual.adoptFlags().stream().filter(flag -> !flag.startsWith("--cacert")).toList();
 
-        assertThat(
-                        AdoptionProgram.run(
-                                List.of(), List.of("-Djavax.net.ssl.trustStore=" + file), flags))
+        assertThat(AdoptionProgram.run(List.of("env", "SSL_CERT_FILE=" + mutual.caFile()), flags))
                 .contains("version=3.6.16, members=1");
     }
 

@@ -2,6 +2,7 @@ package dev.quorate.app.automation;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.Errors;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.backup.schedule.JobRun;
@@ -151,10 +152,10 @@ public record AutomationService(
                 var store = ClusterStore.open(directory, cluster)) {
             store.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
-            return new StoreProbeResult(true, store.store().clockAhead());
+            return new StoreProbeResult(Optional.empty(), store.store().clockAhead());
         } catch (OperatorException | IOException e) {
             LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
-            return StoreProbeResult.UNREACHABLE;
+            return StoreProbeResult.unreachable(Errors.toOperatorException(e).problem());
         }
     }
 

@@ -7,7 +7,13 @@ import java.util.Optional;
 ///
 /// @param clockAhead how far the local clock is ahead of the store's; empty if that is unknown or
 ///   the store has no clock
-public record StoreProbeResult(boolean reachable, Optional<Duration> clockAhead) {
-    public static final StoreProbeResult UNREACHABLE =
-            new StoreProbeResult(false, Optional.empty());
+/// @param problem why the store is unreachable; empty if it is reachable
+public record StoreProbeResult(Optional<String> problem, Optional<Duration> clockAhead) {
+    public static StoreProbeResult unreachable(String problem) {
+        return new StoreProbeResult(Optional.of(problem), Optional.empty());
+    }
+
+    public boolean reachable() {
+        return problem.isEmpty();
+    }
 }

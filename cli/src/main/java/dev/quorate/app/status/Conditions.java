@@ -2,6 +2,7 @@ package dev.quorate.app.status;
 
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
+import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
@@ -227,7 +228,7 @@ public final class Conditions {
                                                     recovery.spec().external().isPresent()
                                                             ? ""
                                                             : "automatic repair, "))
-                            .withRemedy("quorate daemon run"));
+                            .withRemedy(ServiceStatus.START_DAEMON));
         }
         if (suspensions.pause().isPresent()) {
             var pause = suspensions.pause().get();

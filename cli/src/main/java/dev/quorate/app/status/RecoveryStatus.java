@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
+import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
@@ -251,7 +252,7 @@ public record RecoveryStatus(
             conditions.add(
                     Condition.of(Type.RPO_MISSED, message)
                             .withSince(protectedUntil().plus(objective))
-                            .withRemedy(daemonRunning ? remedy : "quorate daemon run"));
+                            .withRemedy(daemonRunning ? remedy : ServiceStatus.START_DAEMON));
         }
         if (rtoMissed()) {
             var last = drill.orElseThrow();

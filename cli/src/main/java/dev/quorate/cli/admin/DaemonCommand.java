@@ -9,6 +9,6 @@ import picocli.CommandLine.Command;
         name = "daemon",
         description = "Run monitoring, automatic repair and scheduled backups",
         footerHeading = "%nExamples:%n",
-        footer = {"  quorate daemon run", "  quorate daemon status"},
+        footer = {"  quorate daemon install", "  quorate daemon run", "  quorate daemon status"},
         mixinStandardHelpOptions = true)
 public final class DaemonCommand extends CommandGroup {}

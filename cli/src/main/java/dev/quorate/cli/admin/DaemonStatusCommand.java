@@ -4,6 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.status.DaemonDecision;
 import dev.quorate.app.status.DaemonStatus;
 import dev.quorate.app.status.StatusService;
+import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -49,7 +50,8 @@ public final class DaemonStatusCommand extends BaseCommand {
                 new Table("CLUSTER", "DECISION", "SINCE", "UNTIL", "REASON")
                         .fitting(output.format, "REASON");
         var next =
-                new ArrayList<String>(status.running() ? List.of() : List.of("quorate daemon run"));
+                new ArrayList<String>(
+                        status.running() ? List.of() : List.of(ServiceStatus.START_DAEMON));
         for (var cluster : status.clusters()) {
             if (cluster.decision().isEmpty()) {
                 table.row(cluster.name(), "none yet", "", "", "");

@@ -3,6 +3,7 @@ package dev.quorate.cli.schedule;
 import dev.quorate.Text;
 import dev.quorate.app.jobs.ScheduleInfo;
 import dev.quorate.app.jobs.ScheduleService;
+import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -55,7 +56,7 @@ public final class ScheduleListCommand extends BaseCommand {
         terminal().print(listing, output.format, _ -> print(schedules));
         if (!listing.daemonRunning() && !schedules.isEmpty()) {
             terminal().note("warning: scheduled jobs do not run because the daemon is not running");
-            terminal().next("quorate daemon run");
+            terminal().next(ServiceStatus.START_DAEMON);
         }
         return schedules.stream().anyMatch(schedule -> schedule.problem().isPresent())
                 ? ExitCode.WARNINGS

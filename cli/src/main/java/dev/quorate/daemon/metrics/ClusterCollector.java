@@ -5,6 +5,7 @@ import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Conditions;
 import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
@@ -13,6 +14,8 @@ import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.ReconcileStatus;
@@ -58,21 +61,26 @@ public final class ClusterCollector implements ReconcileListener {
     private Optional<StoreProbeResult> store = Optional.empty();
     private Instant storeProbedAt;
     private long reconcileErrors;
+    private Optional<String> failure = Optional.empty();
+    private volatile Instant progressAt;
 
     ClusterCollector(FileClusterState state, InstantSource clock) {
         this.state = state;
         this.clock = clock;
         this.storeProbedAt = clock.instant();
+        this.progressAt = clock.instant();
         KINDS.forEach(kind -> decisions.put(kind, 0L));
     }
 
     @Override
     public void observed(ClusterSpec spec, ClusterView view, Duration took) {
+        progressed();
         probeDurations.add(took);
         var read = due() ? readCertificates(spec) : certificates();
         synchronized (this) {
             probe = Optional.of(new ClusterSample.Probe(spec, view));
             certificates = read;
+            failure = Optional.empty();
         }
     }
 
@@ -121,8 +129,51 @@ public final class ClusterCollector implements ReconcileListener {
     }
 
     /// Counts a failed reconcile pass.
-    public synchronized void failed() {
+    public synchronized void failed(String problem) {
+        progressed();
         reconcileErrors++;
+        failure = Optional.of(problem);
+    }
+
+    /// Records that the reconcile loop is not hung.
+    public void progressed() {
+        progressAt = clock.instant();
+    }
+
+    Instant progressAt() {
+        return progressAt;
+    }
+
+    /// Returns why this daemon has not reached the cluster and its backup store, or empty if it
+    /// has.
+    synchronized Optional<ServiceStatus> contactProblem() {
+        var name = "cluster \"%s\"".formatted(state.name());
+        var probes = probe.stream().flatMap(last -> last.view().hosts().stream()).toList();
+        if (probes.stream().allMatch(host -> host.answered().isEmpty())) {
+            var cause =
+                    failure.or(() -> probes.stream().findFirst().map(ClusterCollector::silence))
+                            .or(() -> decision.map(ReconcileStatus::text));
+            return Optional.of(
+                    cause.map(text ->
+                                    ServiceStatus.failing(
+                                            "cannot reach %s: %s".formatted(name, text)))
+                            .orElse(ServiceStatus.starting(name)));
+        }
+        if (store().isEmpty()) {
+            return Optional.of(ServiceStatus.starting("the backup store of " + name));
+        }
+        return store().flatMap(StoreProbeResult::problem)
+                .map(text ->
+                        ServiceStatus.failing(
+                                "cannot use the backup store of %s: %s".formatted(name, text)));
+    }
+
+    private static String silence(HostView host) {
+        return host.name()
+                + ": "
+                + (host.probe() instanceof ProbeResult.NoResponse(var reason)
+                        ? reason
+                        : host.foreignCluster().orElseThrow().describe());
     }
 
     /// Records the result of a backup store probe.
@@ -190,7 +241,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     private synchronized Optional<StoreProbeResult> store() {
         return clock.instant().isAfter(storeProbedAt.plus(STORE_PROBE_MAX_AGE))
-                ? Optional.of(StoreProbeResult.UNREACHABLE)
+                ? Optional.of(StoreProbeResult.unreachable("the store does not respond"))
                 : store;
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.Text;
+import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
@@ -8,6 +9,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -17,6 +19,9 @@ import java.util.stream.Stream;
 public final class Metrics {
     /// The main loop runs twice a second, so only a hung process exceeds this.
     private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(30);
+
+    /// Longer than any step of a reconcile loop, including a download of etcd.
+    private static final Duration STALL_TIMEOUT = Duration.ofMinutes(15);
 
     private final String version;
     private final InstantSource clock;
@@ -57,6 +62,23 @@ public final class Metrics {
     public void heartbeat(boolean isActive) {
         active = isActive;
         heartbeatAt = clock.instant();
+    }
+
+    /// Returns whether the reconcile loops of all clusters hang. If only some hang, the cause is
+    /// probably their disk, and restarting the daemon would only interrupt the others.
+    public boolean stalled() {
+        var limit = clock.instant().minus(STALL_TIMEOUT);
+        return !clusters.isEmpty()
+                && clusters.values().stream()
+                        .allMatch(cluster -> cluster.progressAt().isBefore(limit));
+    }
+
+    /// Returns whether the daemon has reached each cluster and its backup store.
+    public ServiceStatus serviceStatus() {
+        return clusters.values().stream()
+                .flatMap(cluster -> cluster.contactProblem().stream())
+                .max(Comparator.comparing(ServiceStatus::isFailing))
+                .orElse(ServiceStatus.ok(clusters.size()));
     }
 
     MetricSnapshots snapshots() {

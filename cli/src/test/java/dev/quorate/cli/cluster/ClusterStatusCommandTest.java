@@ -148,7 +148,10 @@ class ClusterStatusCommandTest {
                 .satisfies(condition -> {
                     assertThat(condition.path("severity").asString()).isEqualTo("critical");
                     assertThat(condition.path("since").asString()).endsWith("Z");
-                    assertThat(condition.path("remedy").asString()).isEqualTo("quorate daemon run");
+                    assertThat(condition.path("remedy").asString())
+                            .isEqualTo(
+                                    "quorate daemon install  # or, without systemd: quorate daemon"
+                                            + " run");
                 });
     }
 

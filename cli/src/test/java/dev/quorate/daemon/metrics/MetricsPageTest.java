@@ -78,7 +78,7 @@ class MetricsPageTest {
         collector.observed(known.spec(), known.healthyView(), Duration.ofMillis(20));
         collector.decided(ClusterFixture.decision("refused", "PAUSED"));
         collector.read(known.operations());
-        collector.storeProbed(new StoreProbeResult(true, Optional.of(Duration.ZERO)));
+        collector.storeProbed(new StoreProbeResult(Optional.empty(), Optional.of(Duration.ZERO)));
         var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try (var server = MetricsServer.open(loopback, metrics)) {
             return Scrape.get(server, "/metrics").body();

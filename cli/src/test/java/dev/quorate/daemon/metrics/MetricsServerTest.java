@@ -51,6 +51,42 @@ class MetricsServerTest {
     }
 
     @Test
+    void serviceIsOkOnlyAfterTheClusterAndItsStoreWereReached() throws Exception {
+        var known = ClusterFixture.in(root, "dev");
+        var collector = metrics.register(known.state());
+        assertThat(metrics.serviceStatus().text())
+                .isEqualTo("Starting: waiting for cluster \"dev\"");
+
+        collector.failed("the key is unreadable");
+        assertThat(metrics.serviceStatus().text())
+                .isEqualTo("Failing: cannot reach cluster \"dev\": the key is unreadable");
+
+        collector.observed(known.spec(), known.healthyView(), Duration.ofMillis(3));
+        assertThat(metrics.serviceStatus().text())
+                .startsWith("Starting: waiting for the backup store");
+
+        collector.storeProbed(StoreProbeResult.unreachable("access denied"));
+        assertThat(metrics.serviceStatus().text())
+                .startsWith("Failing: ")
+                .endsWith("\"dev\": access denied");
+
+        collector.storeProbed(new StoreProbeResult(Optional.empty(), Optional.empty()));
+        assertThat(metrics.serviceStatus().isOk()).isTrue();
+    }
+
+    @Test
+    void isStalledOnlyIfAllReconcileLoopsHang() throws Exception {
+        var collector = metrics.register(ClusterFixture.in(root, "dev").state());
+        metrics.register(ClusterFixture.in(root, "prod").state());
+
+        now = now.plus(Duration.ofMinutes(16));
+        assertThat(metrics.stalled()).isTrue();
+
+        collector.progressed();
+        assertThat(metrics.stalled()).isFalse();
+    }
+
+    @Test
     void reportsMemberHealthAndFailureTolerance() throws Exception {
         var known = ClusterFixture.in(root, "dev");
         var collector = metrics.register(known.state());
@@ -145,7 +181,9 @@ class MetricsServerTest {
         metrics.archives(_ -> Optional.of(ClusterFixture.archive()));
         var collector = metrics.register(known.state());
         collector.observed(known.spec(), known.healthyView(), Duration.ofMillis(3));
-        collector.storeProbed(new StoreProbeResult(false, Optional.of(Duration.ofMillis(-2500))));
+        collector.storeProbed(
+                new StoreProbeResult(
+                        Optional.of("connection refused"), Optional.of(Duration.ofMillis(-2500))));
 
         assertThat(scrape())
                 .contains(
@@ -230,7 +268,8 @@ class MetricsServerTest {
     @Test
     void reportsAHungStoreAsDown() throws Exception {
         var known = ClusterFixture.in(root, "dev");
-        metrics.register(known.state()).storeProbed(new StoreProbeResult(true, Optional.empty()));
+        metrics.register(known.state())
+                .storeProbed(new StoreProbeResult(Optional.empty(), Optional.empty()));
         assertThat(scrape()).contains("quorate_repo_up{cluster=\"dev\"} 1.0\n");
 
         now = now.plus(Duration.ofMinutes(4));

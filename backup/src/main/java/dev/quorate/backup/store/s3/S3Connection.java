@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.Tls;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,7 @@ import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -106,13 +108,24 @@ final class S3Connection {
                         .connectionTimeout(CONNECT_TIMEOUT)
                         .socketTimeout(socketTimeout)
                         .maxConnections(settings.partsInFlight() + CONNECTIONS_EXTRA);
-        address.options()
-                .caFile()
-                .ifPresent(file -> {
-                    var trusted = trustManagers(file);
-                    builder.tlsTrustManagersProvider(() -> trusted);
-                });
+        var options = address.options();
+        if (options.caFile().isPresent()
+                || options.endpoint().filter(url -> "http".equals(url.getScheme())).isEmpty()) {
+            var trusted =
+                    options.caFile()
+                            .map(S3Connection::trustManagers)
+                            .orElseGet(S3Connection::systemTrust);
+            builder.tlsTrustManagersProvider(() -> trusted);
+        }
         return builder;
+    }
+
+    private static TrustManager[] systemTrust() {
+        try {
+            return new TrustManager[] {Tls.systemTrustManager()};
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static AwsCredentialsProvider credentials(StoreSettings settings) {

@@ -43,6 +43,8 @@ public record ClientCredentials(
             var builder = Http2Tls.configure(SslContextBuilder.forClient());
             if (caFile.isPresent()) {
                 builder.trustManager(Tls.trustManager(caFile.get()));
+            } else {
+                builder.trustManager(Tls.systemTrustManager());
             }
             if (client.isPresent()) {
                 builder.keyManager(Tls.keyManager(client.get().certFile(), client.get().keyFile()));

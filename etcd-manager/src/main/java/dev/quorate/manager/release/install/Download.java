@@ -1,6 +1,8 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.certs.Tls;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.ReleaseProgress;
 
@@ -19,6 +21,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+
+import javax.net.ssl.HttpsURLConnection;
 
 /// Downloads one file from an `https`, `http` or `file` URL, with time and size limits.
 final class Download {
@@ -89,6 +93,13 @@ final class Download {
             return new Body(Files.newInputStream(file), Files.size(file));
         }
         var connection = (HttpURLConnection) address.toURL().openConnection();
+        if (connection instanceof HttpsURLConnection https) {
+            try {
+                https.setSSLSocketFactory(Tls.systemSocketFactory());
+            } catch (OperatorException noCas) {
+                throw new IOException(noCas.problem(), noCas);
+            }
+        }
         connection.setConnectTimeout((int) CONNECT_LIMIT.toMillis());
         connection.setReadTimeout((int) STALL_LIMIT.toMillis());
         connection.setRequestProperty("User-Agent", "quorate");

@@ -1,0 +1,234 @@
+package dev.quorate.app.systemd;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.release.ExternalCommand;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+
+/// Writes, enables and starts the daemon's systemd unit, and checks that the daemon works there.
+public record DaemonInstaller(AppContext app) {
+    /// The settings that the unit takes from the environment. They hold no secrets.
+    private static final List<String> SETTINGS =
+            List.of("QUORATE_CACHE", "QUORATE_ETCD_BIN", "SSL_CERT_FILE", "ETCD_UNSUPPORTED_ARCH");
+
+    /// A new daemon may have to start the members first, so a failure counts only if it lasts.
+    private static final Duration FAILURE_GRACE = Duration.ofSeconds(15);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    /// Longer than the unit's stop and start timeouts together.
+    private static final Duration SYSTEMCTL_TIMEOUT = Duration.ofMinutes(3);
+
+    /// An installation that has not been carried out.
+    ///
+    /// @param variables the names of the variables to copy to the credentials file
+    public record Plan(
+            Path unitFile,
+            String user,
+            Path stateDirectory,
+            List<String> clusters,
+            Path credentialsFile,
+            List<String> variables,
+            String unit) {}
+
+    /// @param arguments the options of `daemon run`
+    /// @param copyCredentials whether to copy `AWS_*` variables if a cluster uses S3
+    public Plan plan(List<String> arguments, boolean copyCredentials) throws IOException {
+        var root = app.stateRoot();
+        var user = Files.exists(root) ? Files.getOwner(root).getName() : app.machine().userName();
+        var launcher = Path.of(System.getProperty("quorate.launcher", "/usr/bin/quorate"));
+        var environment = new TreeMap<>(app.variables());
+        environment.keySet().retainAll(SETTINGS);
+        environment.put("QUORATE_HOME", root.toString());
+        var java = Path.of(System.getProperty("java.home"));
+        if (!java.equals(launcher.resolve("../../runtime").normalize())) {
+            environment.put("QUORATE_JDK", java.toString());
+        }
+        var command = new ArrayList<>(List.of(launcher.toString(), "daemon", "run"));
+        command.addAll(arguments);
+
+        var clusters = new ArrayList<String>();
+        var usesS3 = false;
+        for (var name : app.stateDirectory().clusters()) {
+            try (var cluster = app.open(name)) {
+                if (cluster.record().state() != State.DESTROYED) {
+                    clusters.add(name);
+                    usesS3 |=
+                            ClusterStore.address(app.stateDirectory(), cluster)
+                                    instanceof StoreAddress.S3;
+                }
+            }
+        }
+        return new Plan(
+                UnitFiles.UNIT,
+                user,
+                root,
+                clusters,
+                UnitFiles.CREDENTIALS,
+                copyCredentials && usesS3 ? List.copyOf(awsVariables().keySet()) : List.of(),
+                UnitFiles.unit(user, environment, command));
+    }
+
+    private SortedMap<String, String> awsVariables() {
+        var variables = new TreeMap<>(app.variables());
+        variables
+                .entrySet()
+                .removeIf(each -> !each.getKey().matches("AWS_\\w+") || each.getValue().isEmpty());
+        return variables;
+    }
+
+    /// Throws if the plan cannot be carried out, or would break a daemon that works.
+    ///
+    /// @param arguments the command's arguments, for the remedy
+    public void check(Plan plan, String arguments) throws IOException {
+        if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
+            throw refusal(
+                    Failure.REFUSED,
+                    "systemd is not running on this machine",
+                    "quorate daemon run  # under your own process supervisor");
+        }
+        var home = plan.stateDirectory().toString();
+        if (!app.machine().root()) {
+            var preserved = new ArrayList<>(plan.variables());
+            SETTINGS.stream().filter(app.variables()::containsKey).forEach(preserved::add);
+            throw refusal(
+                    Failure.HOST_ACCESS,
+                    "only root can write " + plan.unitFile(),
+                    "sudo %sQUORATE_HOME=%s quorate %s"
+                            .formatted(
+                                    preserved.isEmpty()
+                                            ? ""
+                                            : "--preserve-env=" + String.join(",", preserved) + " ",
+                                    ShellText.quoted(home),
+                                    arguments));
+        }
+        if (Files.exists(plan.unitFile())
+                && !Files.readAllLines(plan.unitFile())
+                        .contains(UnitFiles.environmentLine("QUORATE_HOME", home))) {
+            throw refusal(
+                    Failure.REFUSED,
+                    "%s exists and is not for the state directory %s"
+                            .formatted(plan.unitFile(), home),
+                    "systemctl cat quorate  # then set QUORATE_HOME to its state directory\n"
+                            + "systemctl disable --now quorate && rm %s  # or remove that daemon"
+                                    .formatted(plan.unitFile()));
+        }
+        // A wrong key must not replace one that works.
+        if (plan.variables().contains("AWS_SECRET_ACCESS_KEY")
+                && Files.exists(plan.credentialsFile())) {
+            for (var name : plan.clusters()) {
+                try (var cluster = app.open(name);
+                        var store = ClusterStore.open(app.stateDirectory(), cluster)) {
+                    var _ = store.repository().namedSigner();
+                }
+            }
+        }
+    }
+
+    private static OperatorException refusal(Failure failure, String cause, String remedy) {
+        return new OperatorException(
+                failure,
+                ErrorCode.SERVICE_NOT_INSTALLED,
+                "cannot install the daemon: " + cause,
+                "Nothing was changed.",
+                remedy);
+    }
+
+    /// Installs and restarts the daemon, then waits until it has reached each cluster and its
+    /// store.
+    public void install(Plan plan, Duration timeout) throws IOException, InterruptedException {
+        if (!plan.variables().isEmpty()) {
+            var file = plan.credentialsFile();
+            var text =
+                    UnitFiles.credentials(
+                            Files.exists(file) ? Files.readAllLines(file) : List.of(),
+                            awsVariables());
+            Files.createDirectories(file.resolveSibling(""));
+            DurableFiles.replace(file, text.getBytes(UTF_8));
+        }
+        DurableFiles.replace(plan.unitFile(), plan.unit().getBytes(UTF_8));
+        Files.setPosixFilePermissions(
+                plan.unitFile(), PosixFilePermissions.fromString("rw-r--r--"));
+        systemctl("daemon-reload");
+        systemctl("enable", "quorate");
+        // A restart also discards the status that an earlier daemon has reported.
+        systemctl("restart", "quorate");
+        awaitContact(timeout);
+    }
+
+    private void awaitContact(Duration timeout) throws IOException, InterruptedException {
+        var begun = System.nanoTime();
+        while (true) {
+            var properties =
+                    systemctl("show", "quorate", "--property=ActiveState,StatusText")
+                            .lines()
+                            .toList();
+            var status =
+                    new ServiceStatus(
+                            properties.stream()
+                                    .filter(line -> line.startsWith("StatusText="))
+                                    .findFirst()
+                                    .orElse("=")
+                                    .split("=", 2)[1]);
+            var elapsed = Duration.ofNanos(System.nanoTime() - begun);
+            if (!properties.contains("ActiveState=active")) {
+                throw failure("the daemon exited after it had started");
+            } else if (status.isOk()) {
+                return;
+            } else if (status.isFailing() && elapsed.compareTo(FAILURE_GRACE) > 0) {
+                throw failure("the daemon is running, but " + status.detail());
+            } else if (elapsed.compareTo(timeout) > 0) {
+                throw failure(
+                        "the daemon is not ready after %s: %s"
+                                .formatted(Text.duration(timeout), status.detail()));
+            }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+    }
+
+    private String systemctl(String... arguments) throws IOException, InterruptedException {
+        var command = new ArrayList<>(List.of("systemctl"));
+        command.addAll(List.of(arguments));
+        var result = new ExternalCommand(command, Path.of("/"), Map.of()).run(SYSTEMCTL_TIMEOUT);
+        if (!result.succeeded()) {
+            throw failure(
+                    "%s failed: %s"
+                            .formatted(
+                                    String.join(" ", command),
+                                    result.output().lines().findFirst().orElse("no output")));
+        }
+        return result.output();
+    }
+
+    private static OperatorException failure(String problem) {
+        return new OperatorException(
+                Failure.FAILED,
+                ErrorCode.SERVICE_NOT_READY,
+                problem,
+                "The unit stays installed and keeps retrying. Backups may not be taken until this"
+                        + " is fixed.",
+                "journalctl -u quorate -n 50 --no-pager  # fix the cause, then run the same command"
+                        + " again");
+    }
+}

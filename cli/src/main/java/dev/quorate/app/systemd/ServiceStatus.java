@@ -1,0 +1,44 @@
+package dev.quorate.app.systemd;
+
+import dev.quorate.Text;
+
+/// The line that the daemon reports to systemd. `systemctl status` shows it, and `daemon install`
+/// reads it to learn whether the running daemon has reached each cluster and its backup store.
+public record ServiceStatus(String text) {
+    /// The remedy for a daemon that is not running.
+    public static final String START_DAEMON =
+            "quorate daemon install  # or, without systemd: quorate daemon run";
+
+    private static final String OK = "OK: ";
+    private static final String FAILING = "Failing: ";
+
+    /// systemd drops a notification that is longer than 4096 bytes.
+    private static final int LENGTH_MAX = 1000;
+
+    public static ServiceStatus ok(int clusters) {
+        return new ServiceStatus(OK + "monitoring " + Text.count(clusters, "cluster"));
+    }
+
+    public static ServiceStatus starting(String pending) {
+        return new ServiceStatus("Starting: waiting for " + pending);
+    }
+
+    /// @param problem in the style of an error's problem
+    public static ServiceStatus failing(String problem) {
+        var line = problem.replaceAll("\\p{Cntrl}+", " ");
+        return new ServiceStatus(FAILING + line.substring(0, Math.min(line.length(), LENGTH_MAX)));
+    }
+
+    public boolean isOk() {
+        return text.startsWith(OK);
+    }
+
+    public boolean isFailing() {
+        return text.startsWith(FAILING);
+    }
+
+    /// Returns the text without its first word.
+    String detail() {
+        return text.substring(text.indexOf(' ') + 1);
+    }
+}

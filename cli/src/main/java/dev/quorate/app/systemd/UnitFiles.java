@@ -1,0 +1,116 @@
+package dev.quorate.app.systemd;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Generates the text of the daemon's unit and of its credentials file.
+final class UnitFiles {
+    static final Path UNIT = Path.of("/etc/systemd/system/quorate.service");
+    static final Path CREDENTIALS = Path.of("/etc/quorate/store.env");
+
+    private UnitFiles() {}
+
+    static String unit(String user, Map<String, String> environment, List<String> command) {
+        return """
+        # Written by "quorate daemon install", which replaces this file.
+        # To change a setting, run: systemctl edit quorate
+        [Unit]
+        Description=Quorate etcd cluster manager
+        Wants=network-online.target
+        After=network-online.target
+        StartLimitIntervalSec=0
+
+        [Service]
+        Type=notify
+        User=%s
+        %s
+        EnvironmentFile=-%s
+        ExecStart=%s
+        Restart=always
+        RestartSec=5
+        WatchdogSec=120
+        WatchdogSignal=SIGKILL
+        TimeoutStopSec=60
+        LimitNOFILE=65536
+
+        # Local etcd members run in this unit, and must keep running when the daemon stops.
+        KillMode=process
+        OOMPolicy=continue
+
+        # /etc, /home, /proc and /tmp stay visible: they may hold credentials, etcd or backups.
+        ReadOnlyPaths=-/boot -/usr/bin -/usr/lib -/usr/sbin
+        NoNewPrivileges=yes
+        ProtectControlGroups=yes
+        ProtectKernelModules=yes
+        ProtectKernelTunables=yes
+        RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
+        RestrictNamespaces=yes
+        RestrictRealtime=yes
+        LockPersonality=yes
+        SystemCallArchitectures=native
+
+        [Install]
+        WantedBy=multi-user.target
+        """
+                .formatted(
+                        user,
+                        environment.entrySet().stream()
+                                .map(each -> environmentLine(each.getKey(), each.getValue()))
+                                .collect(Collectors.joining("\n")),
+                        CREDENTIALS,
+                        command.stream()
+                                .map(argument -> word(argument).replace("$", "$$"))
+                                .collect(Collectors.joining(" ")));
+    }
+
+    static String environmentLine(String name, String value) {
+        return "Environment=" + word(name + "=" + value);
+    }
+
+    /// Quotes a word as systemd.syntax(7) requires, and escapes the specifiers of systemd.unit(5).
+    private static String word(String text) {
+        requireOneLine(text, "'%s'".formatted(Text.printable(text)));
+        return text.matches("[\\w/.:=@+-]+")
+                ? text
+                : '"' + text.replaceAll("[\\\\\"]", "\\\\$0").replace("%", "%%") + '"';
+    }
+
+    /// Adds variables to the lines of a credentials file, in a form that systemd and a shell both
+    /// read. A new access key also removes the previous key's session token.
+    static String credentials(List<String> existing, Map<String, String> variables) {
+        variables.forEach((name, value) -> requireOneLine(value, name));
+        var newKey = variables.containsKey("AWS_ACCESS_KEY_ID");
+        var kept =
+                existing.stream()
+                        .filter(line -> !variables.containsKey(line.split("=", 2)[0]))
+                        .filter(line -> !(newKey && line.startsWith("AWS_SESSION_TOKEN=")));
+        var added =
+                variables.entrySet().stream()
+                        .map(each ->
+                                "%s=\"%s\""
+                                        .formatted(
+                                                each.getKey(),
+                                                each.getValue()
+                                                        .replaceAll("[\\\\\"$`]", "\\\\$0")));
+        return Stream.concat(kept, added).collect(Collectors.joining("\n", "", "\n"));
+    }
+
+    private static void requireOneLine(String value, String name) {
+        if (value.chars().anyMatch(Character::isISOControl)) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.SERVICE_NOT_INSTALLED,
+                    "cannot install the daemon: %s contains a control character".formatted(name),
+                    "Nothing was changed.",
+                    "correct the value, then run the same command again");
+        }
+    }
+}

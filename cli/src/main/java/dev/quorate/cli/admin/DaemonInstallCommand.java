@@ -1,0 +1,138 @@
+package dev.quorate.cli.admin;
+
+import dev.quorate.app.systemd.DaemonInstaller;
+import dev.quorate.app.systemd.DaemonInstaller.Plan;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.ListenOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.daemon.ListenAddress;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Implements `daemon install`.
+@Command(
+        name = "install",
+        description = {
+            "Install and start the daemon as a systemd service",
+            "Writes /etc/systemd/system/quorate.service, which runs as the owner of the state"
+                + " directory. If a cluster uses S3, also copies the AWS_* environment variables to"
+                + " /etc/quorate/store.env (mode 0600). Succeeds only when the running daemon has"
+                + " reached each cluster and its backup store.",
+            "Needs root. Run it again to change the options or the credentials; local members keep"
+                    + " running. --dry-run prints the unit."
+        },
+        footer = {
+            "  quorate daemon install",
+            "  quorate daemon install --dry-run",
+            "  quorate daemon install --listen 192.0.2.10:7380 --yes"
+        })
+public final class DaemonInstallCommand extends BaseCommand {
+    @Option(
+            names = "--listen",
+            paramLabel = "ADDRESS:PORT|off",
+            converter = ListenOption.class,
+            description =
+                    "Address for /metrics, /healthz and /readyz, or off (default: 127.0.0.1:7380).")
+    private @Nullable ListenAddress listen;
+
+    @Option(
+            names = "--no-credentials",
+            description = "Do not copy the AWS_* environment variables.")
+    private boolean noCredentials;
+
+    @Mixin private IdentityOption identity;
+    @Mixin private ChangeOptions options;
+    @Mixin private OutputOptions output;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var terminal = terminal();
+        var installer = new DaemonInstaller(app());
+        var plan = installer.plan(daemonArguments(), !noCredentials);
+        if (options.dryRun) {
+            describe(plan);
+            terminal.print(plan, output.format, _ -> terminal.data(plan.unit().stripTrailing()));
+            return ExitCode.DONE;
+        }
+        installer.check(plan, terminal.arguments());
+        describe(plan);
+        terminal.confirm(
+                options,
+                plan.variables().isEmpty()
+                        ? "Install and start the daemon"
+                        : "Copy the credentials, and install and start the daemon");
+        try (var _ =
+                terminal.task(
+                        "Waiting for the daemon to reach each cluster and its backup store")) {
+            installer.install(plan, options.timeout);
+        }
+        terminal.print(plan, output.format, this::printText);
+        return ExitCode.DONE;
+    }
+
+    private List<String> daemonArguments() throws IOException {
+        var arguments = new ArrayList<String>();
+        if (listen != null) {
+            arguments.addAll(
+                    List.of(
+                            "--listen",
+                            spec.findOption("--listen").originalStringValues().getLast()));
+        }
+        if (!identity.arguments().isEmpty()) {
+            // An unusable file is reported now, not after the unit has been installed.
+            var _ = identity.identities();
+            arguments.addAll(
+                    List.of(
+                            "--identity",
+                            Path.of(identity.arguments().getLast()).toAbsolutePath().toString()));
+        }
+        return arguments;
+    }
+
+    private void describe(Plan plan) {
+        var terminal = terminal();
+        terminal.note(
+                "Unit         %s (user %s, state directory %s)"
+                        .formatted(plan.unitFile(), plan.user(), plan.stateDirectory()));
+        if (!plan.variables().isEmpty()) {
+            terminal.note(
+                    "Credentials  %s (mode 0600): %s"
+                            .formatted(
+                                    plan.credentialsFile(), String.join(", ", plan.variables())));
+        }
+        if (plan.variables().contains("AWS_SESSION_TOKEN")) {
+            terminal.note(
+                    "warning: AWS_SESSION_TOKEN is temporary, and backups will fail when it"
+                            + " expires");
+        }
+    }
+
+    private void printText(Plan plan) {
+        var terminal = terminal();
+        terminal.data("Daemon installed and running (quorate.service)");
+        plan.clusters()
+                .forEach(name ->
+                        terminal.data(
+                                "The daemon reached cluster \"%s\" and its backup store"
+                                        .formatted(name)));
+        if (plan.clusters().isEmpty()) {
+            terminal.note(
+                    "warning: no clusters found in %s; the daemon picks up new ones automatically"
+                            .formatted(plan.stateDirectory()));
+        } else {
+            terminal.note("\nNext: quorate cluster status " + plan.clusters().getFirst());
+        }
+    }
+}

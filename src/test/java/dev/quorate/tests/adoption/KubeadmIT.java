@@ -1,0 +1,140 @@
+package dev.quorate.tests.adoption;
+
+import static dev.quorate.tests.adoption.SnapshotComparison.getAll;
+import static dev.quorate.tests.adoption.SnapshotComparison.keys;
+import static dev.quorate.tests.adoption.SnapshotComparison.keysIn;
+import static dev.quorate.tests.adoption.SnapshotComparison.revision;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.S3Server;
+import dev.quorate.tests.hosts.DebianPackage;
+import dev.quorate.tests.hosts.KubeadmCluster;
+import dev.quorate.tests.hosts.TestHost;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.regex.Pattern;
+
+/// Protects a kubeadm cluster as the guide describes, on a node that has no Java, no etcd tools and
+/// no access to the internet.
+class KubeadmIT {
+    private static final String KEYS =
+            "export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s; "
+                    .formatted(S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY);
+
+    @TempDir private Path directory;
+
+    @Test
+    void protectsAndRestoresAKubeadmCluster() throws Exception {
+        try (var kubernetes = KubeadmCluster.start(1);
+                var s3 =
+                        S3Server.start(
+                                directory.resolve("s3"), kubernetes.hosts().bridgeAddress())) {
+            var node = kubernetes.hosts().host(1);
+            s3.createBucket("etcd-backups");
+            assertThat(node.run("type -P java etcd etcdctl etcdutl").out()).isEmpty();
+            DebianPackage.install(node);
+
+            var adopted =
+                    run(
+                                    node,
+                                    "quorate cluster adopt prod --discover --store s3://etcd-backups --s3-endpoint %s --s3-path-style --yes"
+                                            .formatted(s3.endpoint()))
+                            .expect(0);
+            run(node, "quorate daemon install --yes").expect(0);
+
+            kubernetes.kubectl(node, "create", "namespace", "shop");
+            kubernetes.kubectl(
+                    node, "-n", "shop", "create", "configmap", "prices", "--from-literal=tea=3");
+            kubernetes.kubectl(
+                    node,
+                    "-n",
+                    "shop",
+                    "create",
+                    "secret",
+                    "generic",
+                    "token",
+                    "--from-literal=key=k");
+            var revision =
+                    revision(kubernetes.etcdctl(node, "endpoint", "status", "--write-out=json"));
+            var expected = keys(kubernetes.etcdctl(node, getAll(revision)));
+            kubernetes.kubectl(node, "-n", "shop", "delete", "configmap", "prices");
+            var deleted =
+                    revision(kubernetes.etcdctl(node, "endpoint", "status", "--write-out=json"));
+            await("the archive to reach revision " + deleted)
+                    .atMost(Duration.ofMinutes(2))
+                    .pollInterval(Duration.ofSeconds(1))
+                    .until(() ->
+                            node.run(
+                                                    KEYS
+                                                            + "quorate restore plan -c prod"
+                                                            + " --to-file /root/plan.db"
+                                                            + " --to-revision "
+                                                            + deleted)
+                                            .exitCode()
+                                    == 0);
+            assertThat(run(node, "quorate cluster status prod").out())
+                    .contains("external", "1/1 healthy");
+
+            run(
+                            node,
+                            "quorate restore run -c prod --to-revision %d --to-file /var/lib/at-revision.db --yes"
+                                    .formatted(revision))
+                    .expect(0);
+            assertThat(keysIn(node.varLib("at-revision.db"), directory))
+                    .hasSizeGreaterThan(100)
+                    .isEqualTo(expected);
+
+            // The command that adoption printed must be enough on a machine that has no state.
+            var printed =
+                    adopted.out()
+                            .lines()
+                            .map(String::strip)
+                            .filter(line -> line.startsWith("quorate restore run"))
+                            .findFirst()
+                            .orElseThrow();
+            var recovered =
+                    run(
+                                    node,
+                                    "mkdir /var/lib/other; cd /var/lib/other; export"
+                                            + " QUORATE_HOME=$PWD/state; "
+                                            + printed)
+                            .expect(0);
+            var file =
+                    Pattern.compile("--to-file (\\S+)")
+                            .matcher(printed)
+                            .results()
+                            .findFirst()
+                            .orElseThrow()
+                            .group(1);
+            var latest =
+                    Pattern.compile("revision (\\d+)")
+                            .matcher(recovered.out())
+                            .results()
+                            .mapToLong(match -> Long.parseLong(match.group(1)))
+                            .findFirst()
+                            .orElseThrow();
+            assertThat(latest).isGreaterThanOrEqualTo(deleted);
+            assertThat(keysIn(node.varLib("other").resolve(file), directory))
+                    .isEqualTo(keys(kubernetes.etcdctl(node, getAll(latest))));
+
+            assertThat(run(node, "quorate dr drill -c prod").expect(0).out())
+                    .containsIgnoringCase("passed");
+            assertThat(run(node, "quorate dr runbook -c prod").expect(0).out())
+                    .contains("kubeadm", "/etc/kubernetes/manifests", "etcdutl snapshot restore");
+        }
+    }
+
+    /// Also prints the command and its output, which the guides quote.
+    private static CommandRun run(TestHost node, String command) {
+        var run = node.run(KEYS + "(" + command + ") 2>&1");
+        System.out.printf("$ %s%n%s%n", command, run.out());
+        return run;
+    }
+}

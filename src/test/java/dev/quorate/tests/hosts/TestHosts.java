@@ -1,0 +1,98 @@
+package dev.quorate.tests.hosts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/// Minimal Debian hosts with systemd and SSH, run by `src/test/hosts/hosts.sh`. They have no Java,
+/// and reach only each other and this machine.
+///
+/// Each instance has its own subnet. The hosts are deleted on [#close], or when this JVM exits or
+/// is killed.
+public final class TestHosts implements AutoCloseable {
+    /// The SSH user, who has sudo without a password.
+    public static final String USER = "ops";
+
+    private static final String SCRIPT = "src/test/hosts/hosts.sh";
+
+    private final Process lease;
+    private final String subnet;
+    private final Script script;
+    private final int count;
+
+    private TestHosts(Process lease, String subnet, int count) {
+        this.lease = lease;
+        this.subnet = subnet;
+        this.script = new Script(SCRIPT, Map.of("HOSTS_NET", subnet));
+        this.count = count;
+    }
+
+    /// Starts the hosts `h1` to `hN` and waits for SSH. Skips the test if this machine cannot run
+    /// hosts.
+    public static TestHosts start(int count) throws IOException, InterruptedException {
+        var script = new Script(SCRIPT, Map.of());
+        var check = script.run(Path.of("/dev/null"), "check");
+        assumeTrue(check.exitCode() == 0, check.err().strip());
+        var lease = script.builder("lease").redirectError(Redirect.INHERIT).start();
+        var subnet = lease.inputReader().readLine();
+        assertThat(subnet).as("the subnet that hosts.sh has leased").isNotNull();
+        var hosts = new TestHosts(lease, subnet, count);
+        try {
+            hosts.script.succeed("up", Integer.toString(count));
+            return hosts;
+        } catch (RuntimeException | Error e) {
+            hosts.close();
+            throw e;
+        }
+    }
+
+    /// @param number from 1
+    public TestHost host(int number) {
+        return new TestHost(
+                script, "h" + number, address(10 + number), directory().resolve("h" + number));
+    }
+
+    public List<TestHost> all() {
+        return IntStream.rangeClosed(1, count).mapToObj(this::host).toList();
+    }
+
+    /// Returns the address at which the hosts reach this machine.
+    public String bridgeAddress() {
+        return address(1);
+    }
+
+    /// Returns the private SSH key of [#USER].
+    public Path identityFile() {
+        return directory().resolve("id_ed25519");
+    }
+
+    /// Returns the current host keys. [TestHost#wipe] updates this file, so copy it to test a
+    /// changed key.
+    public Path knownHosts() {
+        return directory().resolve("known_hosts");
+    }
+
+    String subnet() {
+        return subnet;
+    }
+
+    private String address(int last) {
+        return "10.213.%s.%d".formatted(subnet, last);
+    }
+
+    private Path directory() {
+        return Path.of("/var/lib/quorate-test-hosts", subnet);
+    }
+
+    @Override
+    public void close() throws IOException, InterruptedException {
+        lease.getOutputStream().close();
+        assertThat(lease.waitFor()).as("the exit code of hosts.sh down").isZero();
+    }
+}
