@@ -192,7 +192,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         var places = new ArrayList<Path>();
         for (var placement : placements) {
             var host = spec.host(placement.host()).orElseThrow();
-            if (!Files.exists(host.dataDir().resolve("member"))) {
+            if (!Files.exists(host.localDataDir().resolve("member"))) {
                 places.add(RestoredData.near(host));
             }
         }

@@ -121,7 +121,7 @@ final class FakeFleet {
                                 CERTIFICATES_LIVE,
                                 Instant.now());
         servers.add(FleetMember.at(spec, index, files, frozen));
-        var wal = Files.createDirectories(host.dataDir().resolve("member").resolve("wal"));
+        var wal = Files.createDirectories(host.localDataDir().resolve("member").resolve("wal"));
         Files.createFile(wal.resolve("0000000000000000-0000000000000000.wal"));
         cluster.hosts().writeRecord(host, identity(cluster, spec, index));
         startFakeProcess(host);
@@ -149,13 +149,13 @@ final class FakeFleet {
                                 "-c",
                                 "exec -a etcd sh -c 'read forever' - \"$@\"",
                                 "-",
-                                "--data-dir=" + host.dataDir())
+                                "--data-dir=" + host.localDataDir())
                         .start();
         var stat = Files.readString(Path.of("/proc/%d/stat".formatted(process.pid())));
         var ticks = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[START_TICKS];
-        var file = Objects.requireNonNull(host.dataDir().getFileName()) + ".pid";
+        var file = Objects.requireNonNull(host.localDataDir().getFileName()) + ".pid";
         Files.writeString(
-                host.dataDir().resolveSibling(file),
+                host.localDataDir().resolveSibling(file),
                 "%d\n%s\n%s".formatted(process.pid(), ticks, Files.readString(BOOT_ID)));
     }
 }

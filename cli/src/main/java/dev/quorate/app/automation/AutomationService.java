@@ -14,8 +14,6 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ExternalMonitor;
 import dev.quorate.manager.control.ReconcileListener;
-import dev.quorate.manager.host.local.LocalHost;
-import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.StateDirectory;
@@ -172,12 +170,10 @@ public record AutomationService(
     }
 
     private void rotateLogs(FileClusterState state) {
-        try {
-            var spec = new SpecReader(directory.store()).readStored(state.specFile()).orThrow();
-            var machine = new LocalHost(directory.root(), clock);
-            for (var host : spec.hosts()) {
+        try (var cluster = open(state)) {
+            for (var host : cluster.spec().hosts()) {
                 watch.check();
-                machine.rotateLog(host);
+                cluster.hosts().rotateLog(host);
             }
         } catch (IOException | RuntimeException e) {
             LOG.atWarn()

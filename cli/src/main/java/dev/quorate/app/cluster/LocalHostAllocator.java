@@ -49,8 +49,9 @@ final class LocalHostAllocator {
         var stateRoot = app.stateDirectory().root();
         return spec.hosts().stream()
                         .allMatch(host ->
-                                host.address().equals(LocalClusterSpec.ADDRESS)
-                                        && host.dataDir().startsWith(stateRoot))
+                                host.local()
+                                        && host.address().equals(LocalClusterSpec.ADDRESS)
+                                        && host.localDataDir().startsWith(stateRoot))
                 ? withRoomFor(app, spec, view, spec.members() + 1)
                 : spec;
     }

@@ -30,7 +30,7 @@ public record HostsCheck(Path file, Function<Path, String> fileSystem) {
         var problems = new ArrayList<SpecProblem>();
         for (var i = 0; i < hosts.size(); i++) {
             var host = hosts.get(i);
-            if (known.contains(host)) {
+            if (known.contains(host) || !host.local()) {
                 continue;
             }
             if (!canListen(host.address())) {
@@ -41,14 +41,14 @@ public record HostsCheck(Path file, Function<Path, String> fileSystem) {
                                 host.address() + " is not an address of this machine",
                                 "use an address that 'ip -brief address' lists"));
             }
-            var type = fileSystem.apply(host.dataDir());
+            var type = fileSystem.apply(host.localDataDir());
             if (Thresholds.overNetwork(type)) {
                 problems.add(
                         problem(
                                 i,
                                 "dataDir",
                                 "%s is on a network file system (%s)"
-                                        .formatted(host.dataDir(), type),
+                                        .formatted(host.localDataDir(), type),
                                 "use a directory on a local disk"));
             }
         }

@@ -253,7 +253,7 @@ public final class DemoCommand extends BaseCommand {
         processes.forEach(ProcessHandle::destroyForcibly);
         DemoShell.await("etcd to exit", () -> processes.stream().noneMatch(ProcessHandle::isAlive));
         for (var host : hosts) {
-            shell.delete(host.dataDir().resolve("member"));
+            shell.delete(host.localDataDir().resolve("member"));
         }
     }
 

@@ -99,7 +99,11 @@ public final class TrainingCluster implements AutoCloseable {
             Files.createSymbolicLink(etcd, Path.of("/bin/sh"));
         }
         return new ProcessBuilder(
-                        etcd.toString(), "-c", "read -r _", "sh", "--data-dir=" + host.dataDir())
+                        etcd.toString(),
+                        "-c",
+                        "read -r _",
+                        "sh",
+                        "--data-dir=" + host.localDataDir())
                 .start();
     }
 

@@ -29,7 +29,7 @@ class QuarantineServiceTest {
         shell.register("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var at = cluster.spec().hosts().getFirst();
-            Files.createDirectories(at.dataDir().resolve("member/wal"));
+            Files.createDirectories(at.localDataDir().resolve("member/wal"));
             host = at.name();
             quarantined = cluster.hosts().quarantine(at, "removed").orElseThrow();
         }

@@ -48,7 +48,7 @@ class ClusterStatusCommandTest {
         members = TrainingCluster.serve(shell.environment(), 3);
         try (var cluster = open()) {
             for (var host : cluster.spec().hosts()) {
-                var wal = Files.createDirectories(host.dataDir().resolve("member/wal"));
+                var wal = Files.createDirectories(host.localDataDir().resolve("member/wal"));
                 Files.createFile(wal.resolve("0000000000000000-0000000000000000.wal"));
             }
         }
@@ -82,7 +82,7 @@ class ClusterStatusCommandTest {
                                 host.local(),
                                 ports.get(i).client(),
                                 host.peerPort(),
-                                host.dataDir()));
+                                host.localDataDir()));
             }
             cluster.write(spec.withHosts(hosts));
         }

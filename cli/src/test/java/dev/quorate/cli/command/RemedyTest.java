@@ -301,7 +301,7 @@ class RemedyTest {
                             host.local(),
                             host.clientPort(),
                             host.peerPort(),
-                            host.dataDir().resolveSibling("elsewhere"));
+                            host.localDataDir().resolveSibling("elsewhere"));
             Files.writeString(file, SpecWriter.yaml(spec.withHosts(List.of(moved))));
         }
 
@@ -439,7 +439,7 @@ class RemedyTest {
         var now = Instant.now();
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var host = cluster.spec().hosts().getFirst();
-            Files.createDirectories(host.dataDir());
+            Files.createDirectories(host.localDataDir());
             var owner = cluster.owner();
             cluster.hosts()
                     .writeRecord(
@@ -455,7 +455,7 @@ class RemedyTest {
                                     IdentityRecord.State.JOINED,
                                     now));
             Files.writeString(
-                    host.dataDir().resolveSibling("local-1.log"),
+                    host.localDataDir().resolveSibling("local-1.log"),
                     """
                     {"level":"fatal","msg":"discovery failed","error":"listen tcp 127.0.0.1:23790: bind: address already in use"}
                     """);

@@ -52,7 +52,7 @@ class MemberCommandsTest {
     private TrainingCluster serve(int voters) throws IOException {
         var cluster = TrainingCluster.serve(shell.environment(), voters);
         for (var host : spec().hosts()) {
-            var log = Files.createDirectories(host.dataDir().resolve("member").resolve("wal"));
+            var log = Files.createDirectories(host.localDataDir().resolve("member").resolve("wal"));
             Files.createFile(log.resolve("0000000000000000-0000000000000000.wal"));
         }
         return cluster;
@@ -209,8 +209,8 @@ class MemberCommandsTest {
 
     /// Returns the host with an unreadable data directory and a closed client port.
     private HostSpec withFailedDisk(HostSpec host) throws IOException {
-        DurableFiles.deleteTree(host.dataDir());
-        Files.writeString(host.dataDir(), "");
+        DurableFiles.deleteTree(host.localDataDir());
+        Files.writeString(host.localDataDir(), "");
         var closed =
                 FreePorts.of(shell.home())
                         .choose(1, LocalClusterSpec.portsOf(List.of(spec())))
@@ -222,7 +222,7 @@ class MemberCommandsTest {
                 host.local(),
                 closed.client(),
                 host.peerPort(),
-                host.dataDir());
+                host.localDataDir());
     }
 
     @Test

@@ -20,7 +20,7 @@ public interface RestoredData {
     /// Returns a directory on the disk that will store the member's data. That disk may be mounted
     /// at the data directory itself.
     static Path near(HostSpec host) throws IOException {
-        var data = host.dataDir();
+        var data = host.localDataDir();
         var parent = Objects.requireNonNull(data.getParent(), "a data directory is never the root");
         return Files.isDirectory(data)
                         && !Files.getFileStore(data).equals(Files.getFileStore(parent))

@@ -12,6 +12,7 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.host.Host;
+import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ExpectedOwner;
@@ -58,7 +59,7 @@ public final class Cluster implements AutoCloseable {
     private final FileClusterState state;
     private final ClusterPki pki;
     private final Etcd etcd;
-    private final LocalHost hosts;
+    private final Hosts hosts;
     private final Clock clock;
     private final ClusterContext context;
 
@@ -72,7 +73,7 @@ public final class Cluster implements AutoCloseable {
             StateDirectory stateDirectory,
             FileClusterState state,
             ClusterPki pki,
-            LocalHost hosts,
+            Hosts hosts,
             ClusterPorts ports,
             Optional<ExternalSpec> external) {
         this.external = external;
@@ -248,7 +249,7 @@ public final class Cluster implements AutoCloseable {
         return etcd;
     }
 
-    public LocalHost hosts() {
+    public Hosts hosts() {
         return hosts;
     }
 
@@ -418,5 +419,6 @@ public final class Cluster implements AutoCloseable {
     @Override
     public void close() {
         etcd.close();
+        hosts.close();
     }
 }

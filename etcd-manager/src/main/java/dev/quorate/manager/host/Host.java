@@ -24,6 +24,15 @@ public interface Host {
         return Optional.of(inspect(host));
     }
 
+    /// Checks from one host whether another machine is up, by connecting to its peer port. A
+    /// refused connection counts as up.
+    ///
+    /// @throws IOException if `from` cannot make the check in time
+    default boolean reaches(HostSpec from, HostSpec to, Duration deadline)
+            throws IOException, InterruptedException {
+        throw new IOException("host %s cannot check other hosts".formatted(from.name()));
+    }
+
     /// Durably writes or replaces the identity record. A permit is written only if there is no
     /// process, no data and no record of a joined member. A `JOINED` record never replaces the
     /// record of a different member.

@@ -24,6 +24,7 @@ import java.util.OptionalLong;
 ///   joined; empty if it is not, or if that is unknown
 /// @param readOnly whether missing permissions, a full disk or a disk error prevent quarantining
 ///   the data; set only if there is a record and no process
+/// @param unit empty if no service manager runs the member
 public record HostFacts(
         MemberRecord record,
         MemberProcess process,
@@ -34,9 +35,49 @@ public record HostFacts(
         OptionalLong logEnd,
         Optional<Writer> writer,
         String otherVolume,
-        boolean readOnly) {
+        boolean readOnly,
+        Optional<Unit> unit) {
     public HostFacts {
         logTail = List.copyOf(logTail);
+    }
+
+    /// The state of the member's systemd unit. While systemd is about to restart the member,
+    /// `process` is `Running`.
+    ///
+    /// @param restarts the automatic restarts since the unit was last started by a command or at
+    ///   boot
+    /// @param drift one message per file or setting that was changed since Quorate wrote it
+    /// @param epoch the highest lock epoch from which this host has accepted a change; 0 if none
+    public record Unit(int restarts, List<String> drift, long epoch) {
+        public Unit {
+            drift = List.copyOf(drift);
+        }
+    }
+
+    /// Creates the facts of a member that is not a systemd unit.
+    public HostFacts(
+            MemberRecord record,
+            MemberProcess process,
+            Data data,
+            long freeBytes,
+            List<String> logTail,
+            MemberFailure failure,
+            OptionalLong logEnd,
+            Optional<Writer> writer,
+            String otherVolume,
+            boolean readOnly) {
+        this(
+                record,
+                process,
+                data,
+                freeBytes,
+                logTail,
+                failure,
+                logEnd,
+                writer,
+                otherVolume,
+                readOnly,
+                Optional.empty());
     }
 
     /// The member and cluster IDs in the WAL's metadata.

@@ -131,7 +131,7 @@ class StepExecutorTest {
                         IdentityRecord.State.PERMITTED,
                         Instant.EPOCH);
         hosts().writeRecord(host, permit);
-        var data = Files.createDirectories(host.dataDir().resolve("member/wal"));
+        var data = Files.createDirectories(host.localDataDir().resolve("member/wal"));
         var view = new ClusterView(Instant.now(), Optional.empty(), List.of());
 
         for (var step :

@@ -57,7 +57,7 @@ class ObserverTest {
                         .create("c", 3, EtcdVersion.DEFAULT, directory.resolve("data"));
         hosts = new LocalHost(directory.resolve("home"), InstantSource.system());
         for (var host : spec.hosts()) {
-            Files.createDirectories(host.dataDir().resolve("member/wal"));
+            Files.createDirectories(host.localDataDir().resolve("member/wal"));
             hosts.writeRecord(host, joined(spec, host));
         }
         var pki =
@@ -118,7 +118,8 @@ class ObserverTest {
         expectNoLoss(view);
         assertThat(view.hosts())
                 .allSatisfy(at ->
-                        assertThat(at.inspectionError()).contains(at.spec().dataDir().toString()));
+                        assertThat(at.inspectionError())
+                                .contains(at.spec().localDataDir().toString()));
     }
 
     /// A foreign etcd may use the ports of a spare host.
@@ -217,7 +218,7 @@ class ObserverTest {
         frame.put(new byte[] {0x08, 1, 0x10, 0, 0x1a, 4, 0x08, (byte) member, 0x10});
         frame.put((byte) clusterId);
         Files.write(
-                host.dataDir().resolve("member/wal/0000000000000000-0000000000000000.wal"),
+                host.localDataDir().resolve("member/wal/0000000000000000-0000000000000000.wal"),
                 frame.array());
     }
 
@@ -231,7 +232,7 @@ class ObserverTest {
     }
 
     private static Path beside(HostSpec host, String ending) {
-        return host.dataDir().resolveSibling(host.dataDir().getFileName() + ending);
+        return host.localDataDir().resolveSibling(host.localDataDir().getFileName() + ending);
     }
 
     /// Makes a file unreadable even for root, by linking to a file whose first page is unmapped.

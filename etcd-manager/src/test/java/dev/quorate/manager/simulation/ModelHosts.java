@@ -212,7 +212,7 @@ final class ModelHosts implements Host {
                     var had = machine.record().isPresent() || machine.data().isPresent();
                     machine.quarantine();
                     return had
-                            ? Optional.of(host.dataDir().resolve("quarantine"))
+                            ? Optional.of(host.localDataDir().resolve("quarantine"))
                             : Optional.empty();
                 });
     }

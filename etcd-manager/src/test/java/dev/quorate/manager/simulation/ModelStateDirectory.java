@@ -74,7 +74,7 @@ final class ModelStateDirectory {
     /// Returns the host name that the spec currently gives a machine.
     String nameOf(Machine machine) {
         return spec.hosts().stream()
-                .filter(host -> host.dataDir().equals(machine.spec().dataDir()))
+                .filter(host -> host.localDataDir().equals(machine.spec().localDataDir()))
                 .findFirst()
                 .orElseThrow()
                 .name();

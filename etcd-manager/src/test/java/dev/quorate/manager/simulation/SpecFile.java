@@ -32,7 +32,7 @@ record SpecFile(World world) {
                 place.local(),
                 place.clientPort(),
                 place.peerPort(),
-                place.dataDir());
+                place.localDataDir());
     }
 
     /// @param how 0 for fewer members, 1 for more, 2 for different flags and longer grace periods

@@ -172,7 +172,7 @@ final class World {
     /// Resolves a host in the spec to a machine, by its data directory.
     Machine machine(HostSpec host) {
         return machines.stream()
-                .filter(at -> at.spec().dataDir().equals(host.dataDir()))
+                .filter(at -> at.spec().localDataDir().equals(host.localDataDir()))
                 .findFirst()
                 .orElseThrow();
     }

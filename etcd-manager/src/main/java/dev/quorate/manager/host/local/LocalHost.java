@@ -7,6 +7,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
@@ -24,7 +25,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /// Implements [Host] for this machine. Members are separate processes that outlive the manager.
-public final class LocalHost implements Host {
+public final class LocalHost implements Hosts {
     private static final Duration GUARD_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
@@ -227,29 +228,22 @@ public final class LocalHost implements Host {
         DataInstaller.install(MemberPaths.of(host), preparedMember);
     }
 
-    /// Returns the last lines of the member's log, newest last, with control characters replaced by
-    /// `?`.
-    ///
-    /// @param linesMax at least 1; fewer lines are returned if they are very long
+    @Override
     public List<String> log(HostSpec host, int linesMax) throws IOException {
         return new MemberLog(MemberPaths.of(host)).tail(linesMax, Integer.MAX_VALUE);
     }
 
-    /// Rotates the log of a running member if it is too large. Only one process at a time may call
-    /// this.
+    @Override
     public void rotateLog(HostSpec host) throws IOException {
         new MemberLog(MemberPaths.of(host)).rotate();
     }
 
-    /// Lists the member's quarantined data, oldest first.
+    @Override
     public List<QuarantinedData> listQuarantined(HostSpec host) throws IOException {
         return quarantine.list(MemberPaths.of(host));
     }
 
-    /// Permanently deletes quarantined data.
-    ///
-    /// @param name as returned by [QuarantinedData#name()]
-    /// @throws OperatorException if there is no such directory, or etcd is running on it
+    @Override
     public void purgeQuarantined(HostSpec host, String name) throws IOException {
         quarantine.purge(MemberPaths.of(host), name);
     }

@@ -11,7 +11,7 @@ import java.util.Objects;
 /// @param dataDir absolute and normalized
 record MemberPaths(Path dataDir) {
     static MemberPaths of(HostSpec host) {
-        return new MemberPaths(host.dataDir().toAbsolutePath().normalize());
+        return new MemberPaths(host.localDataDir().toAbsolutePath().normalize());
     }
 
     /// Returns the directory that etcd writes. It is quarantined and restored as a unit.

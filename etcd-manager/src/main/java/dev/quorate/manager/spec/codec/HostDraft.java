@@ -1,11 +1,14 @@
 package dev.quorate.manager.spec.codec;
 
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DataDirectory;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.value.HostAddress;
+import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.yaml.Section;
+import dev.quorate.manager.spec.yaml.SectionSchema;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
 import java.nio.file.Path;
@@ -20,33 +23,62 @@ record HostDraft(
         String zone,
         Optional<Integer> clientPort,
         Optional<Integer> peerPort,
-        Optional<DataDirectory> dataDir) {
+        Optional<DataDirectory> dataDir,
+        Optional<SshTarget> ssh,
+        boolean draining) {
     private static final String NAME_REMEDY = DnsLabel.REMEDY;
     private static final String ADDRESS_REMEDY =
             "use a plain IP address of this machine, for example 10.0.1.11";
-    private static final String LOCAL_REMEDY =
-            "set local: true if the host is this machine; otherwise remove the host";
+    private static final String REMOTE_REMEDY =
+            "use the server's IP address or DNS name, or set local: true for this machine";
     private static final HostAddress LOOPBACK = HostAddress.parse("127.0.0.1");
     private static final Pattern ZONE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
-    static HostDraft read(Section host, HostDefaults defaults) {
+    /// @param ssh the cluster's SSH settings
+    static HostDraft read(Section host, HostDefaults defaults, SshTarget ssh, String cluster) {
         var name = host.require("name", SpecDecoder::label, NAME_REMEDY);
-        var local = host.optional("local", Scalar::asBoolean, "use true or false");
-        if (!host.has("local") || local.equals(Optional.of(false))) {
-            host.refuse(
-                    "local",
-                    "remote hosts are not supported by this version of Quorate",
-                    LOCAL_REMEDY);
+        var local =
+                host.optional("local", Scalar::asBoolean, "use true or false")
+                        .orElse(host.has("local") && !host.has("address"));
+        if (local && host.has("ssh")) {
+            host.refuse("ssh", "has no effect on a local host", "remove ssh or local");
         }
+        var address =
+                local
+                        ? address(host)
+                        : host.require(
+                                "address", value -> HostAddress.parse(value.text()), REMOTE_REMEDY);
+        var login =
+                local
+                        ? Optional.<SshTarget>empty()
+                        : Optional.of(
+                                SshDecoder.target(
+                                        host.section("ssh", SectionSchema.HOST_SSH),
+                                        new SshTarget(
+                                                address.map(HostAddress::text).orElse(""),
+                                                ssh.port(),
+                                                ssh.user(),
+                                                ssh.identityFile(),
+                                                ssh.knownHosts())));
         var zone = host.optional("zone", HostDraft::zone, "use a short name, for example rack-a");
         return new HostDraft(
                 host,
                 name,
-                address(host),
+                address,
                 zone.orElse(""),
                 HostDefaults.port(host, "clientPort", defaults.clientPort()),
                 HostDefaults.port(host, "peerPort", defaults.peerPort()),
-                dataDir(host, defaults));
+                local || host.has("dataDir") || defaults.dataDir().isPresent()
+                        ? dataDir(host, defaults)
+                        : Optional.of(DataDirectory.parse("/var/lib/etcd/" + cluster)),
+                login,
+                host.optional("draining", Scalar::asBoolean, "use true or false").orElse(false));
+    }
+
+    /// Returns whether both hosts are this machine, or have the same address.
+    boolean onSameMachine(HostDraft other) {
+        return (ssh.isEmpty() && other.ssh.isEmpty())
+                || (address.isPresent() && address.equals(other.address));
     }
 
     /// Returns the label for this host in messages about other hosts.
@@ -54,9 +86,11 @@ record HostDraft(
         return name.map(DnsLabel::text).orElse("the host on line " + section.line());
     }
 
-    /// Rejects DNS names: `checkBindURLs` in etcd's `embed/config.go` requires an IP address.
+    /// Rejects DNS names for this machine: `checkBindURLs` in etcd's `embed/config.go` requires an
+    /// IP address.
     void rejectDnsName() {
-        address.filter(mine -> mine.ip().isEmpty() && !mine.text().equals("localhost"))
+        address.filter(mine ->
+                        ssh.isEmpty() && mine.ip().isEmpty() && !mine.text().equals("localhost"))
                 .ifPresent(mine ->
                         section.refuse(
                                 "address",
@@ -84,10 +118,11 @@ record HostDraft(
                 name.orElseThrow().text(),
                 address.orElseThrow().text(),
                 zone,
-                true,
+                ssh,
                 clientPort.orElseThrow(),
                 peerPort.orElseThrow(),
-                dataDir.orElseThrow().path());
+                new HostPath(dataDir.orElseThrow().path().toString()),
+                draining);
     }
 
     private static Optional<HostAddress> address(Section host) {

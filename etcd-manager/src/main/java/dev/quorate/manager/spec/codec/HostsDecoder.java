@@ -1,5 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DataDirectory;
 import dev.quorate.manager.spec.yaml.Section;
 import dev.quorate.manager.spec.yaml.SectionSchema;
@@ -14,16 +15,18 @@ final class HostsDecoder {
     private static final int HOSTS_MAX = 64;
 
     private static final String HOSTS_REMEDY =
-            "list one item per host, for example - {name: h1, local: true}";
+            "list one item per host, for example - {name: h1, address: 192.0.2.11}";
     private static final String PORTS_REMEDY =
             "give each host on the same machine its own clientPort and peerPort";
 
     private final Section spec;
     private final HostDefaults defaults;
     private final Optional<Path> store;
+    private final String cluster;
 
     /// @param store the backup store, if it is a directory
-    HostsDecoder(Section spec, HostDefaults defaults, Optional<Path> store) {
+    HostsDecoder(Section spec, HostDefaults defaults, Optional<Path> store, String cluster) {
+        this.cluster = cluster;
         this.spec = spec;
         this.defaults = defaults;
         this.store = store;
@@ -43,11 +46,24 @@ final class HostsDecoder {
     }
 
     private List<HostDraft> drafts(List<Section> sections) {
-        var hosts = sections.stream().map(host -> HostDraft.read(host, defaults)).toList();
+        var ssh = SshDecoder.target(spec.section("ssh", SectionSchema.SSH), SshTarget.of(""));
+        var hosts =
+                sections.stream()
+                        .map(host -> HostDraft.read(host, defaults, ssh, cluster))
+                        .toList();
         for (var i = 0; i < hosts.size(); i++) {
             checkAlone(hosts.get(i));
-            var earlier = hosts.subList(0, i);
-            checkName(hosts.get(i), earlier);
+            checkName(hosts.get(i), hosts.subList(0, i));
+            var earlier = hosts.subList(0, i).stream().filter(hosts.get(i)::onSameMachine).toList();
+            if (hosts.get(i).ssh().isPresent() && !earlier.isEmpty()) {
+                hosts.get(i)
+                        .section()
+                        .refuse(
+                                "address",
+                                "is also the address of " + earlier.getFirst().label(),
+                                "list each server once");
+                continue;
+            }
             checkPort(hosts.get(i), "clientPort", hosts.get(i).clientPort(), earlier);
             checkPort(hosts.get(i), "peerPort", hosts.get(i).peerPort(), earlier);
             checkDataDir(hosts.get(i), earlier);
@@ -64,7 +80,7 @@ final class HostsDecoder {
                                     .formatted(host.clientPort().get()),
                             "use two different ports");
         }
-        store.filter(host::dataDirOverlaps)
+        store.filter(directory -> host.ssh().isEmpty() && host.dataDirOverlaps(directory))
                 .ifPresent(directory ->
                         host.section()
                                 .refuse(

@@ -108,7 +108,8 @@ public final class SpecDecoder {
     }
 
     private Optional<ClusterSpec> external(Optional<DnsLabel> name, Section section) {
-        for (var key : List.of("version", "members", "hosts", "etcd", "tls", "replacement")) {
+        for (var key :
+                List.of("version", "members", "hosts", "etcd", "tls", "replacement", "ssh")) {
             section.field(key)
                     .ifPresent(field ->
                             field.refuseKey("does not apply to an external cluster", "remove it"));
@@ -144,7 +145,13 @@ public final class SpecDecoder {
         var members = section.require("members", this::members, MEMBERS_REMEDY);
         var etcd = new EtcdDecoder(section.section("etcd", SectionSchema.ETCD));
         var backup = new BackupDecoder(section.section("backup", SectionSchema.BACKUP)).settings();
-        var hosts = new HostsDecoder(section, etcd.defaults(), storeDirectory(backup)).hosts();
+        var hosts =
+                new HostsDecoder(
+                                section,
+                                etcd.defaults(),
+                                storeDirectory(backup),
+                                name.map(DnsLabel::text).orElse("cluster"))
+                        .hosts();
         if (origin == SpecOrigin.USER) {
             hosts.ifPresent(drafts -> drafts.forEach(HostDraft::rejectDnsName));
         }
@@ -158,7 +165,10 @@ public final class SpecDecoder {
         var drills = drills(section);
         var settings = etcd.settings(knownFlags);
         refuseChange(section, version.orElse(EtcdVersion.DEFAULT));
-        if (members.isPresent() && hosts.isPresent() && members.get() > hosts.get().size()) {
+        if (origin == SpecOrigin.USER
+                && members.isPresent()
+                && hosts.isPresent()
+                && members.get() > hosts.get().size()) {
             section.refuse(
                     "members",
                     "%d members need as many hosts, found %d"

@@ -7,6 +7,7 @@ import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.value.ByteSize;
 import dev.quorate.manager.spec.value.DurationText;
@@ -16,9 +17,12 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /// Writes a spec as YAML, with every field in a fixed order. Defaults are written too, so that
 /// changing a default later does not affect existing clusters. [SpecReader#readStored] reads the
@@ -54,7 +58,9 @@ public final class SpecWriter {
         field(1, "version", spec.version().toString());
         number(1, "members", spec.members());
         open(1, "hosts");
-        spec.hosts().forEach(this::host);
+        var common = commonSsh(spec.hosts());
+        spec.hosts().forEach(host -> host(host, common));
+        ssh(1, "", common, SshTarget.of(""));
         etcd(spec.etcd());
         open(1, "tls");
         duration(2, "leafValidity", spec.tls().leafValidity());
@@ -86,13 +92,61 @@ public final class SpecWriter {
         field(2, "installation", external.installation().label());
     }
 
-    private void host(HostSpec host) {
+    /// Returns the SSH settings that all servers share, so that a host added to a copy of the spec
+    /// gets them too.
+    private static SshTarget commonSsh(List<HostSpec> hosts) {
+        var all = hosts.stream().flatMap(host -> host.ssh().stream()).toList();
+        return new SshTarget(
+                "",
+                common(all, SshTarget::port),
+                common(all, SshTarget::user),
+                common(all, SshTarget::identityFile),
+                common(all, SshTarget::knownHosts));
+    }
+
+    private static <T> Optional<T> common(
+            List<SshTarget> all, Function<SshTarget, Optional<T>> setting) {
+        var values = all.stream().map(setting).distinct().toList();
+        return values.size() == 1 ? values.getFirst() : Optional.empty();
+    }
+
+    /// Writes the settings that differ from the inherited ones.
+    private void ssh(int depth, String address, SshTarget target, SshTarget inherited) {
+        var fields = new LinkedHashMap<String, String>();
+        if (!target.host().equals(address)) {
+            fields.put("host", scalar(target.host()));
+        }
+        target.port()
+                .filter(_ -> inherited.port().isEmpty())
+                .ifPresent(port -> fields.put("port", port.toString()));
+        target.user()
+                .filter(_ -> inherited.user().isEmpty())
+                .ifPresent(user -> fields.put("user", scalar(user)));
+        target.identityFile()
+                .filter(_ -> inherited.identityFile().isEmpty())
+                .ifPresent(file -> fields.put("identityFile", scalar(file.toString())));
+        target.knownHosts()
+                .filter(_ -> inherited.knownHosts().isEmpty())
+                .ifPresent(file -> fields.put("knownHosts", scalar(file.toString())));
+        if (!fields.isEmpty()) {
+            open(depth, "ssh");
+            fields.forEach((key, value) -> literal(depth + 1, key, value));
+        }
+    }
+
+    private void host(HostSpec host, SshTarget common) {
         text.append("    - name: ").append(scalar(host.name())).append('\n');
         field(3, "address", host.address());
         if (!host.zone().isEmpty()) {
             field(3, "zone", host.zone());
         }
-        literal(3, "local", Boolean.toString(host.local()));
+        host.ssh()
+                .ifPresentOrElse(
+                        target -> ssh(3, host.address(), target, common),
+                        () -> literal(3, "local", "true"));
+        if (host.draining()) {
+            literal(3, "draining", "true");
+        }
         number(3, "clientPort", host.clientPort());
         number(3, "peerPort", host.peerPort());
         field(3, "dataDir", host.dataDir().toString());

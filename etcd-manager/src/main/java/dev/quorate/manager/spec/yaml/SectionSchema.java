@@ -36,8 +36,19 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                             "backup",
                             "objectives",
                             "drills",
-                            "external"),
-                    Map.of("ssh", "remote hosts"));
+                            "external",
+                            "ssh"),
+                    Map.of());
+
+    public static final SectionSchema SSH =
+            new SectionSchema(
+                    "spec.ssh", List.of("port", "user", "identityFile", "knownHosts"), Map.of());
+
+    public static final SectionSchema HOST_SSH =
+            new SectionSchema(
+                    "spec.hosts[].ssh",
+                    List.of("host", "port", "user", "identityFile", "knownHosts"),
+                    Map.of());
 
     public static final SectionSchema EXTERNAL =
             new SectionSchema(
@@ -60,8 +71,10 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                             "local",
                             "clientPort",
                             "peerPort",
-                            "dataDir"),
-                    Map.of("ssh", "remote hosts"));
+                            "dataDir",
+                            "ssh",
+                            "draining"),
+                    Map.of());
 
     public static final SectionSchema ETCD =
             new SectionSchema(
@@ -158,7 +171,9 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     DRILLS,
                     EXTERNAL,
                     EXTERNAL_TLS,
-                    EXTERNAL_AUTH);
+                    EXTERNAL_AUTH,
+                    SSH,
+                    HOST_SSH);
 
     String keysRemedy() {
         return "define " + path + " as a mapping (keys: " + String.join(", ", keys) + ")";

@@ -91,7 +91,7 @@ class SuspensionsTest {
                         host.local(),
                         host.clientPort(),
                         host.peerPort(),
-                        host.dataDir()),
+                        host.localDataDir()),
                 at.reachable(),
                 at.identity(),
                 at.runningSince(),

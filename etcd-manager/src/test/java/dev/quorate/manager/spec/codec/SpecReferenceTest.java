@@ -126,7 +126,8 @@ class SpecReferenceTest {
                                         smallest.contains(
                                                         field.substring(field.lastIndexOf('.') + 1)
                                                                 + ":")
-                                                && !field.endsWith(".dataDir")));
+                                                && !field.endsWith(".dataDir")
+                                                && !field.endsWith(".local")));
     }
 
     @Test
