@@ -64,7 +64,7 @@ class ContainerClusterIT {
                     "--endpoints",
                     endpoints,
                     "--store",
-                    store.toString(),
+                    "file://" + store,
                     "--yes");
             quorate.start("daemon", "run", "--listen", "off");
             awaitArchived(put(cluster.containers().getFirst(), "before-loss"));

@@ -36,7 +36,7 @@ class DebianEtcdIT {
             var adopted =
                     host.succeed(
                             "mkdir /srv/backups; quorate cluster adopt pg --discover --store"
-                                    + " /srv/backups --yes 2>&1");
+                                    + " file:///srv/backups --yes 2>&1");
             assertThat(adopted).contains("http://127.0.0.1:12379", "Debian");
             host.succeed("quorate daemon install --yes");
             host.succeed("quorate restore run -c pg --latest --to-file /var/lib/pg.db --yes");

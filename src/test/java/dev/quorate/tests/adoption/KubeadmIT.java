@@ -48,6 +48,14 @@ class KubeadmIT {
                                             .formatted(s3.endpoint()))
                             .expect(0);
             run(node, "quorate daemon install --yes").expect(0);
+            // Otherwise the daemon's first snapshot could include the objects, and the archive
+            // would go untested.
+            await("the archiver to start")
+                    .atMost(Duration.ofMinutes(2))
+                    .pollInterval(Duration.ofSeconds(1))
+                    .until(() ->
+                            node.run(KEYS + "quorate backup archive status -c prod").exitCode()
+                                    == 0);
 
             kubernetes.kubectl(node, "create", "namespace", "shop");
             kubernetes.kubectl(
@@ -79,14 +87,17 @@ class KubeadmIT {
                                                             + deleted)
                                             .exitCode()
                                     == 0);
-            assertThat(run(node, "quorate cluster status prod").out())
-                    .contains("external", "1/1 healthy");
+            assertThat(run(node, "quorate cluster status prod").expect(0).out())
+                    .contains("external", "1/1 healthy")
+                    .doesNotContain("daemon is not running");
 
-            run(
-                            node,
-                            "quorate restore run -c prod --to-revision %d --to-file /var/lib/at-revision.db --yes"
-                                    .formatted(revision))
-                    .expect(0);
+            var restored =
+                    run(
+                                    node,
+                                    "quorate restore run -c prod --to-revision %d --to-file /var/lib/at-revision.db --yes"
+                                            .formatted(revision))
+                            .expect(0);
+            assertThat(restored.out()).contains("archive segment");
             assertThat(keysIn(node.varLib("at-revision.db"), directory))
                     .hasSizeGreaterThan(100)
                     .isEqualTo(expected);

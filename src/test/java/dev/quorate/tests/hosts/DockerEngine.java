@@ -19,7 +19,8 @@ import java.util.Objects;
 /// A private Docker engine for Testcontainers. It runs on a test host, so it cannot pull images or
 /// change this machine's network, and its containers are deleted with the host.
 ///
-/// Testcontainers selects its engine once, so a JVM can start only one.
+/// Testcontainers selects its engine once, so a JVM can start only one. When the JVM exits, its
+/// cleanup hook prints a harmless "Broken pipe", because the engine is already gone.
 public final class DockerEngine implements AutoCloseable {
     private static final String SOCKET = "docker.sock";
 

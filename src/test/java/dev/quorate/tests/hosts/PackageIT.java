@@ -98,6 +98,8 @@ class PackageIT {
             assertThat(host.succeed("cat /proc/%s/environ".formatted(member)))
                     .contains("PATH=")
                     .doesNotContain("NOTIFY_SOCKET", "WATCHDOG");
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> host.ssh("quorate daemon status").exitCode() == 0);
 
             host.succeed(
                     "mkdir /etc/systemd/system/quorate.service.d; printf"

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /// Checks the credential files, and finds out why a connection failed. gRPC reports most TLS
@@ -37,7 +38,7 @@ final class TlsDiagnosis {
         var trusted =
                 spec.caFile().isPresent()
                         ? Tls.certificates(spec.caFile().get())
-                        : Tls.machineCas();
+                        : spec.usesTls() ? Tls.machineCas() : List.<X509Certificate>of();
         if (spec.client().isPresent()) {
             var files = spec.client().get();
             Tls.checkMatch(files.certFile(), files.keyFile());

@@ -18,6 +18,9 @@ final class UnitFiles {
 
     private UnitFiles() {}
 
+    /// Options that mount a new `/proc`, such as `ProtectKernelTunables`, must not be added. In a
+    /// system container they change the boot ID, and the daemon and commands would then consider
+    /// each other's locks and members dead.
     static String unit(String user, Map<String, String> environment, List<String> command) {
         return """
         # Written by "quorate daemon install", which replaces this file.
@@ -46,11 +49,9 @@ final class UnitFiles {
         OOMPolicy=continue
 
         # /etc, /home, /proc and /tmp stay visible: they may hold credentials, etcd or backups.
-        ReadOnlyPaths=-/boot -/usr/bin -/usr/lib -/usr/sbin
+        ReadOnlyPaths=-/boot -/proc/sys -/sys -/usr/bin -/usr/lib -/usr/sbin
         NoNewPrivileges=yes
-        ProtectControlGroups=yes
         ProtectKernelModules=yes
-        ProtectKernelTunables=yes
         RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
         RestrictNamespaces=yes
         RestrictRealtime=yes

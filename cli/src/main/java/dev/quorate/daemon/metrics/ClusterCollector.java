@@ -14,7 +14,6 @@ import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.Journal.Operation;
@@ -148,10 +147,10 @@ public final class ClusterCollector implements ReconcileListener {
     /// has.
     synchronized Optional<ServiceStatus> contactProblem() {
         var name = "cluster \"%s\"".formatted(state.name());
-        var probes = probe.stream().flatMap(last -> last.view().hosts().stream()).toList();
-        if (probes.stream().allMatch(host -> host.answered().isEmpty())) {
+        var view = probe.map(ClusterSample.Probe::view);
+        if (view.filter(last -> !last.answers().isEmpty()).isEmpty()) {
             var cause =
-                    failure.or(() -> probes.stream().findFirst().map(ClusterCollector::silence))
+                    failure.or(() -> view.map(ClusterCollector::silence))
                             .or(() -> decision.map(ReconcileStatus::text));
             return Optional.of(
                     cause.map(text ->
@@ -168,12 +167,15 @@ public final class ClusterCollector implements ReconcileListener {
                                 "cannot use the backup store of %s: %s".formatted(name, text)));
     }
 
-    private static String silence(HostView host) {
-        return host.name()
-                + ": "
-                + (host.probe() instanceof ProbeResult.NoResponse(var reason)
-                        ? reason
-                        : host.foreignCluster().orElseThrow().describe());
+    private static String silence(ClusterView view) {
+        return "no member is responding"
+                + view.hosts().stream()
+                        .findFirst()
+                        .map(host ->
+                                host.probe() instanceof ProbeResult.NoResponse(var reason)
+                                        ? ": " + reason
+                                        : "")
+                        .orElseGet(view::endpointProblem);
     }
 
     /// Records the result of a backup store probe.
