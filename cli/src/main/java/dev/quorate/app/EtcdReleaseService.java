@@ -1,6 +1,7 @@
 package dev.quorate.app;
 
 import dev.quorate.manager.release.InstalledRelease;
+import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -54,15 +55,17 @@ public record EtcdReleaseService(AppContext app) {
     /// @param sha256 the expected digest of the import, or null
     public Installed install(
             EtcdVersion version,
+            Platform platform,
             @Nullable Path from,
             @Nullable String sha256,
             ProgressListener listener)
             throws IOException, InterruptedException {
         try (var progress = new InstallProgress(listener)) {
+            var releases = app.releases().forPlatform(platform);
             var binaries =
                     from == null
-                            ? app.releases().install(version, progress)
-                            : app.releases().importFrom(version, from, sha256, progress);
+                            ? releases.install(version, progress)
+                            : releases.importFrom(version, from, sha256, progress);
             var digests = new LinkedHashMap<String, String>();
             binaries.digests()
                     .forEach((binary, digest) -> digests.put(binary.fileName(), digest.toString()));

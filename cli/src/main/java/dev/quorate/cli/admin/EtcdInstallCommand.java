@@ -4,6 +4,7 @@ import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,8 @@ import java.nio.file.Path;
         },
         footer = {
             "  quorate etcd install 3.6.16",
-            "  quorate etcd install 3.6.16 --from etcd-v3.6.16-linux-amd64.tar.gz"
+            "  quorate etcd install 3.6.16 --from etcd-v3.6.16-linux-amd64.tar.gz",
+            "  quorate etcd install 3.6.16 --platform linux-arm64"
         })
 public final class EtcdInstallCommand extends BaseCommand {
     @Parameters(paramLabel = "VERSION", description = "etcd version, such as 3.6.16.")
@@ -48,6 +50,14 @@ public final class EtcdInstallCommand extends BaseCommand {
                             + " --from.")
     private @Nullable String sha256;
 
+    @Option(
+            names = "--platform",
+            paramLabel = "PLATFORM",
+            description =
+                    "Install for servers with this platform: linux-amd64 or linux-arm64. Default:"
+                            + " this machine's.")
+    private @Nullable String platform;
+
     @Mixin private OutputOptions output;
 
     @Override
@@ -57,7 +67,8 @@ public final class EtcdInstallCommand extends BaseCommand {
         if (sha256 != null && from == null) {
             throw usageError("--sha256 requires --from; downloads are verified automatically");
         }
-        var installed = new EtcdReleaseService(app()).install(parsed, from, sha256, terminal);
+        var installed =
+                new EtcdReleaseService(app()).install(parsed, platform(), from, sha256, terminal);
         terminal.print(
                 installed,
                 output.format,
@@ -70,6 +81,16 @@ public final class EtcdInstallCommand extends BaseCommand {
                                                 installed.detail(),
                                                 installed.directory())));
         return ExitCode.DONE;
+    }
+
+    private Platform platform() {
+        if (platform == null) {
+            return app().machine().platform();
+        }
+        return Platform.SERVERS.stream()
+                .filter(known -> known.toString().equals(platform))
+                .findFirst()
+                .orElseThrow(() -> usageError("--platform must be linux-amd64 or linux-arm64"));
     }
 
     private EtcdVersion version() {

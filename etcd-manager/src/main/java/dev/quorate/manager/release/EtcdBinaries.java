@@ -107,6 +107,17 @@ public record EtcdBinaries(
         }
     }
 
+    /// A directory in the cache is named after its platform.
+    private String platformOption() {
+        return Platform.SERVERS.stream()
+                .filter(other ->
+                        directory.endsWith(other.toString())
+                                && !other.equals(Machine.current().platform()))
+                .map(other -> " --platform " + other)
+                .findFirst()
+                .orElse("");
+    }
+
     private String remedy() {
         return switch (origin) {
             case CONFIGURED ->
@@ -119,7 +130,8 @@ public record EtcdBinaries(
                             + "quorate etcd install %s --from %s  # instead, if the change was intended"
                                     .formatted(version, directory);
             case OFFICIAL, GO_MODULES, DEBIAN, IMPORTED ->
-                    "quorate etcd install %s  # reinstalls the binaries".formatted(version);
+                    "quorate etcd install %s%s  # reinstalls the binaries"
+                            .formatted(version, platformOption());
         };
     }
 }

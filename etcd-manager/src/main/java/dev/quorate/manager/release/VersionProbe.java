@@ -3,20 +3,31 @@ package dev.quorate.manager.release;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
-/// Determines the version of binaries by running them.
+/// Determines the version of binaries by running them. Binaries for another platform cannot be run,
+/// so their content is checked instead.
 public final class VersionProbe {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
-    private final Machine machine;
+    /// The offset of `e_machine` in an ELF header, and its values (elf.h).
+    private static final int ELF_MACHINE_OFFSET = 18;
 
-    public VersionProbe(Machine machine) {
+    private static final Map<Platform, String> ELF_MACHINES =
+            Map.of(Platform.LINUX_AMD64, "\076\0", Platform.LINUX_ARM64, "\267\0");
+    private final Machine machine;
+    private final Platform platform;
+
+    /// @param platform the platform that the binaries are for
+    public VersionProbe(Machine machine, Platform platform) {
         this.machine = machine;
+        this.platform = platform;
     }
 
     /// Checks that a directory contains the binaries of a version. Returns the problem, if any.
@@ -31,6 +42,10 @@ public final class VersionProbe {
         }
         for (var binary : EtcdBinary.of(wanted)) {
             try {
+                if (!platform.equals(machine.platform())) {
+                    checkContent(directory.resolve(binary.fileName()), wanted);
+                    continue;
+                }
                 var found = version(directory, binary);
                 if (!found.equals(wanted)) {
                     return Optional.of(
@@ -43,6 +58,20 @@ public final class VersionProbe {
             }
         }
         return Optional.empty();
+    }
+
+    private void checkContent(Path file, EtcdVersion wanted) throws IOException {
+        var content = Files.readString(file, StandardCharsets.ISO_8859_1);
+        var elfMachine = ELF_MACHINES.get(platform);
+        if (elfMachine == null
+                || !content.startsWith("\177ELF")
+                || !content.startsWith(elfMachine, ELF_MACHINE_OFFSET)) {
+            throw new IOException("%s is not a %s executable".formatted(file, platform));
+        }
+        // Every etcd program has its version as a string constant.
+        if (!content.contains(wanted.toString())) {
+            throw new IOException("%s is not version %s".formatted(file, wanted));
+        }
     }
 
     /// @throws IOException if the binary cannot be run or does not print its version

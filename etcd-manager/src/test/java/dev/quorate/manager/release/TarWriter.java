@@ -37,7 +37,7 @@ public final class TarWriter {
         }
         put(header, 148, "%06o\0 ".formatted(sum));
         out.writeBytes(header);
-        out.writeBytes(content.getBytes(StandardCharsets.US_ASCII));
+        out.writeBytes(content.getBytes(StandardCharsets.ISO_8859_1));
         out.writeBytes(new byte[-content.length() & 511]);
         return this;
     }

@@ -8,6 +8,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.release.VersionProbe;
 import dev.quorate.manager.release.install.SearchPath.Location;
@@ -29,9 +30,12 @@ import java.util.Optional;
 ///
 /// The search order is `QUORATE_ETCD_BIN`, the cache and `PATH`. A missing version is installed
 /// from the first source that works: the official archive, a build from Go modules, or Debian's
-/// packages.
+/// packages. Releases for another platform come only from the cache, the official archive or Go
+/// modules.
 public final class EtcdReleases {
     private final Machine machine;
+    private final Platform platform;
+    private final Clock clock;
     private final ReleaseCache cache;
     private final DigestPins pins;
     private final SearchPath searchPath;
@@ -40,17 +44,47 @@ public final class EtcdReleases {
 
     /// @throws OperatorException if the environment does not specify a usable cache directory
     public EtcdReleases(Machine machine, Clock clock) {
+        this(machine, machine.platform(), clock);
+    }
+
+    private EtcdReleases(Machine machine, Platform platform, Clock clock) {
         var root = ReleaseCache.rootOf(machine);
         this.machine = machine;
-        this.cache = new ReleaseCache(root, machine, clock);
+        this.platform = platform;
+        this.clock = clock;
+        this.cache = new ReleaseCache(root, machine, platform, clock);
         this.pins = new DigestPins(root, clock);
         this.searchPath = new SearchPath(machine);
-        this.probe = new VersionProbe(machine);
+        this.probe = new VersionProbe(machine, platform);
+        var official = new OfficialArchive(machine, platform);
+        var go = new GoModules(machine, platform);
         this.sources =
-                List.of(
-                        new OfficialArchive(machine),
-                        new GoModules(machine),
-                        new DebianPackages(machine));
+                crossPlatform()
+                        ? List.of(official, go)
+                        : List.of(official, go, new DebianPackages(machine));
+    }
+
+    /// Returns the releases for the platform of a server.
+    public EtcdReleases forPlatform(Platform other) {
+        return new EtcdReleases(machine, other, clock);
+    }
+
+    /// Finds or installs a version for the platform of a server.
+    ///
+    /// @throws OperatorException if no source provides it; the message lists each source's error
+    public EtcdBinaries obtain(EtcdVersion version, Platform other, ReleaseProgress progress)
+            throws IOException, InterruptedException {
+        return forPlatform(other).obtain(version, progress);
+    }
+
+    private boolean crossPlatform() {
+        return !platform.equals(machine.platform());
+    }
+
+    private String installCommand(EtcdVersion version) {
+        return "quorate etcd install "
+                + version
+                + (crossPlatform() ? " --platform " + platform : "");
     }
 
     /// Searches this machine only. Binaries outside the cache are pinned when first found.
@@ -194,6 +228,9 @@ public final class EtcdReleases {
     private Optional<EtcdBinaries> firstOf(
             List<Location> candidates, EtcdVersion version, List<String> reasons)
             throws IOException, InterruptedException {
+        if (crossPlatform()) {
+            return Optional.empty();
+        }
         for (var place : candidates) {
             var realPath = place.etcd().toRealPath();
             var digests = pins.of(realPath, version);
@@ -237,33 +274,34 @@ public final class EtcdReleases {
     }
 
     private OperatorException notFound(EtcdVersion version, List<String> reasons) {
-        var platform = machine.platform();
+
         return new OperatorException(
                 Failure.NOT_FOUND,
                 ErrorCode.ETCD_NOT_FOUND,
                 "cannot find or install etcd %s for %s:%n  %s"
                         .formatted(version, platform, String.join("%n  ".formatted(), reasons)),
                 "Nothing was installed or changed.",
-                "download %s on another machine and copy it here\nquorate etcd install %s --from FILE"
-                        .formatted(OfficialArchive.archiveName(version, platform), version));
+                "download %s on another machine and copy it here\n%s --from FILE"
+                        .formatted(
+                                OfficialArchive.archiveName(version, platform),
+                                installCommand(version)));
     }
 
-    private static OperatorException invalidImport(
-            EtcdVersion version, Path from, List<String> reasons) {
+    private OperatorException invalidImport(EtcdVersion version, Path from, List<String> reasons) {
         return new OperatorException(
                 Failure.BAD_INPUT,
                 ErrorCode.ETCD_IMPORT_INVALID,
-                "cannot import %s as etcd %s for this platform: %s"
-                        .formatted(from, version, String.join("; ", reasons)),
+                "cannot import %s as etcd %s for %s: %s"
+                        .formatted(from, version, platform, String.join("; ", reasons)),
                 "Nothing was installed or changed.",
-                "quorate etcd install %2$s --from PATH  # the release archive of that version, or a directory with %1$s"
+                "%2$s --from PATH  # the release archive of that version, or a directory with %1$s"
                         .formatted(
                                 String.join(
                                         ", ",
                                         EtcdBinary.of(version).stream()
                                                 .map(EtcdBinary::fileName)
                                                 .toList()),
-                                version));
+                                installCommand(version)));
     }
 
     private static @Nullable Sha256 digest(@Nullable String text) {

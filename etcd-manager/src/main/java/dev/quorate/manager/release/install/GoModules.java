@@ -3,6 +3,7 @@ package dev.quorate.manager.release.install;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -44,9 +45,11 @@ final class GoModules implements BinarySource {
             """;
 
     private final Machine machine;
+    private final Platform platform;
 
-    GoModules(Machine machine) {
+    GoModules(Machine machine, Platform platform) {
         this.machine = machine;
+        this.platform = platform;
     }
 
     @Override
@@ -103,8 +106,8 @@ final class GoModules implements BinarySource {
         environment.put("GO111MODULE", "on");
         environment.put("GOWORK", "off");
         environment.put("CGO_ENABLED", "0");
-        environment.put("GOOS", machine.platform().os());
-        environment.put("GOARCH", machine.platform().arch());
+        environment.put("GOOS", platform.os());
+        environment.put("GOARCH", platform.arch());
         environment.put("GOTMPDIR", scratch.toString());
         environment.put("GOFLAGS", "-buildvcs=false");
         if (environment.getOrDefault("GOSUMDB", "off").equals("off")) {

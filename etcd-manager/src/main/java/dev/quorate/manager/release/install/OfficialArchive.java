@@ -25,9 +25,11 @@ final class OfficialArchive implements BinarySource {
     private static final long ARCHIVE_BYTES_MAX = 256L << 20;
 
     private final Machine machine;
+    private final Platform platform;
 
-    OfficialArchive(Machine machine) {
+    OfficialArchive(Machine machine, Platform platform) {
         this.machine = machine;
+        this.platform = platform;
     }
 
     @Override
@@ -47,10 +49,10 @@ final class OfficialArchive implements BinarySource {
     @Override
     public String fetch(EtcdVersion version, Workspace workspace, ReleaseProgress progress)
             throws IOException, InterruptedException {
-        if (machine.platform().os().equals("darwin")) {
+        if (platform.os().equals("darwin")) {
             throw new IOException("the macOS release is a zip archive, which is not supported");
         }
-        var name = archiveName(version, machine.platform());
+        var name = archiveName(version, platform);
         var folder = base() + "/v" + version + "/";
         progress.phase("Searching %s for etcd %s".formatted(base(), version));
         var sums = URI.create(folder + "SHA256SUMS");

@@ -22,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
@@ -43,10 +42,10 @@ final class ReleaseCache {
     private final VersionProbe probe;
     private final Clock clock;
 
-    ReleaseCache(Path root, Machine machine, Clock clock) {
+    ReleaseCache(Path root, Machine machine, Platform platform, Clock clock) {
         this.root = root;
-        this.platform = machine.platform();
-        this.probe = new VersionProbe(machine);
+        this.platform = platform;
+        this.probe = new VersionProbe(machine, platform);
         this.clock = clock;
     }
 
@@ -183,10 +182,11 @@ final class ReleaseCache {
             List<String> reasons)
             throws IOException, InterruptedException {
         var target = directoryOf(version);
-        // This process holds the version's lock, so any partial directory is a leftover.
-        deleteLeftovers(versionDirectory(version));
+        // This process holds the lock for this version and platform, so a partial directory is a
+        // leftover.
+        var partial = target.resolveSibling(PARTIAL + platform);
+        DurableFiles.deleteTree(partial);
         for (var source : sources) {
-            var partial = target.resolveSibling(PARTIAL + platform);
             try {
                 var workspace =
                         new Workspace(
@@ -254,17 +254,6 @@ final class ReleaseCache {
             DurableFiles.rename(target, partial.resolve("replaced"));
         }
         DurableFiles.rename(filled.directory(), target);
-    }
-
-    private static void deleteLeftovers(Path directory) throws IOException {
-        var leftovers = new ArrayList<Path>();
-        try (Stream<Path> children = Files.list(directory)) {
-            children.filter(child -> child.getFileName().toString().startsWith(PARTIAL))
-                    .forEach(leftovers::add);
-        }
-        for (var leftover : leftovers) {
-            DurableFiles.deleteTree(leftover);
-        }
     }
 
     static Map<EtcdBinary, Sha256> digests(Path directory, EtcdVersion version) throws IOException {
