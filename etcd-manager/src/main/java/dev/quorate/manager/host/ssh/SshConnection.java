@@ -1,0 +1,247 @@
+package dev.quorate.manager.host.ssh;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.SshTarget;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+
+/// Runs shell scripts as root on one server, with the system's OpenSSH client.
+///
+/// Calls share one connection, also between processes. The remote command line is a constant. The
+/// script and its arguments are sent on standard input, and the arguments are never evaluated.
+public final class SshConnection {
+    /// Printed after the login and after sudo. Any earlier output is from ssh or the login shell.
+    static final String LOGGED_IN = "quorate-logged-in";
+
+    private static final String STARTED = "quorate-script-started";
+
+    /// Has no backslash, line break or exclamation mark, so that every login shell passes it on
+    /// unchanged.
+    private static final String COMMAND =
+            "sh -c 'echo "
+                    + LOGGED_IN
+                    + " >&2; read -r loader || exit; [ \"$(id -u)\" = 0 ] || set -- sudo -n;"
+                    + " exec \"$@\" sh -c \"$loader\"'";
+
+    /// Reads the number of arguments, the arguments and the script, one per line. A truncated
+    /// script does not run.
+    private static final String LOADER =
+            "export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; cd"
+                + " /; read -r n || exit; while IFS= read -r v || exit; do case $v in *\\\\*)"
+                + " v=$(printf %b. \"$v\"); v=${v%.};; esac; [ $# -lt $n ] || break; set -- \"$@\""
+                + " \"$v\"; done; echo "
+                    + STARTED
+                    + "; echo "
+                    + STARTED
+                    + " >&2; eval \"$v\"";
+
+    private static final Pattern CLIENT_LOG =
+            Pattern.compile("(?m)^(debug\\d: |Transferred: |Bytes per second: ).*\\R?");
+    private static final int SSH_FAILED = 255;
+    private static final int OUTPUT_BYTES_MAX = 16 << 20;
+    private static final long POLL_MILLIS = 5;
+
+    private final SshTarget target;
+    private final Path stateRoot;
+
+    /// The exit code and output of a script.
+    public record Result(int exitCode, String out, String err) {}
+
+    /// Does not connect yet.
+    public SshConnection(HostSpec host, Path stateRoot) {
+        this.target = host.ssh().orElseThrow();
+        this.stateRoot = stateRoot.toAbsolutePath();
+    }
+
+    /// Returns the file in which this host's key is recorded.
+    public Path knownHosts() {
+        return target.knownHosts().orElse(stateRoot.resolve("known_hosts"));
+    }
+
+    /// Returns the options of `ssh`, without the program, the destination and connection sharing.
+    /// For each option, ssh uses the first value, so put overrides in front.
+    public List<String> sshOptions() {
+        var settings =
+                new ArrayList<>(
+                        List.of(
+                                "BatchMode=yes",
+                                "StrictHostKeyChecking=yes",
+                                "UpdateHostKeys=no",
+                                "CheckHostIP=no",
+                                "NoHostAuthenticationForLocalhost=no",
+                                "ConnectTimeout=5",
+                                "ConnectionAttempts=1",
+                                "ServerAliveInterval=2",
+                                "ServerAliveCountMax=3",
+                                "ForwardAgent=no",
+                                "ForwardX11=no",
+                                "ClearAllForwardings=yes",
+                                "RequestTTY=no",
+                                "RemoteCommand=none"));
+        // Unlike UserKnownHostsFile, this option does not expand % or $, and it leaves the user's
+        // files in effect.
+        var trusted = "GlobalKnownHostsFile=" + quoted(knownHosts());
+        settings.addAll(
+                target.knownHosts().isPresent()
+                        ? List.of(trusted, "UserKnownHostsFile=/dev/null")
+                        : List.of(trusted + " /etc/ssh/ssh_known_hosts"));
+        target.identityFile()
+                .ifPresent(key ->
+                        settings.addAll(
+                                List.of(
+                                        "IdentityFile=" + quoted(key).replace("%", "%%"),
+                                        "IdentitiesOnly=yes")));
+        var options = new ArrayList<String>();
+        settings.forEach(setting -> options.addAll(List.of("-o", setting)));
+        target.port().ifPresent(port -> options.addAll(List.of("-p", port.toString())));
+        target.user().ifPresent(user -> options.addAll(List.of("-l", user)));
+        return options;
+    }
+
+    /// Runs a POSIX shell script with empty standard input.
+    public Result run(String script, List<String> arguments, Duration deadline)
+            throws IOException, InterruptedException {
+        return run(script, arguments, InputStream.nullInputStream(), deadline);
+    }
+
+    /// Runs a POSIX shell script, which must not exit with 255. The script may keep running after a
+    /// failure.
+    ///
+    /// @param payload the script's standard input; it ends early if the connection is lost
+    /// @throws java.net.ConnectException if the machine is silent
+    /// @throws SshException for any other failure to run the script to its end
+    public Result run(String script, List<String> arguments, InputStream payload, Duration deadline)
+            throws IOException, InterruptedException {
+        var failures = new SshFailures(target);
+        var begun = System.nanoTime();
+        Process process;
+        try {
+            process = new ProcessBuilder(command()).start();
+        } catch (IOException missing) {
+            throw failures.noClient(missing);
+        }
+        try {
+            Thread.ofPlatform()
+                    .daemon()
+                    .name("ssh-input")
+                    .start(() -> send(process, script, arguments, payload));
+            var out = new ByteArrayOutputStream();
+            var err = new ByteArrayOutputStream();
+            boolean ended;
+            // A blocking read could outlast the deadline, because the shared connection also holds
+            // these pipes.
+            do {
+                ended = process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
+                drain(process.getInputStream(), out);
+                drain(process.getErrorStream(), err);
+            } while (!ended && System.nanoTime() - begun < deadline.toNanos());
+            var log = err.toString(UTF_8);
+            var output = afterStart(out.toString(UTF_8));
+            if (output.isEmpty()) {
+                throw ended ? failures.notStarted(log) : failures.notStartedInTime(log);
+            }
+            if (!ended || process.exitValue() == SSH_FAILED) {
+                throw ended ? failures.lost() : failures.timedOut();
+            }
+            return new Result(
+                    process.exitValue(),
+                    output.get(),
+                    CLIENT_LOG.matcher(afterStart(log).orElse("")).replaceAll(""));
+        } finally {
+            // Process.destroy would wait for a blocked write to standard input.
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.toHandle().destroyForcibly();
+        }
+    }
+
+    private List<String> command() {
+        var options = sshOptions();
+        // The debug log shows how far a connection got. With -v, the shared connection would keep
+        // our pipe open.
+        var command = new ArrayList<>(List.of("ssh", "-o", "LogLevel=DEBUG1"));
+        command.addAll(options);
+        command.addAll(
+                List.of(
+                        "-o",
+                        "ControlMaster=auto",
+                        "-o",
+                        "ControlPersist=30",
+                        "-o",
+                        "ControlPath=" + controlPath(options)));
+        command.addAll(List.of("--", target.host(), COMMAND));
+        return command;
+    }
+
+    /// Returns a socket path that depends on everything that authenticates either side. The state
+    /// directory is not used, because a socket path has at most 107 bytes. Without a private
+    /// directory, connections are not shared.
+    private String controlPath(List<String> options) {
+        try {
+            var self = Path.of("/proc/self");
+            var directory = Path.of("/tmp/quorate-ssh-" + Files.getAttribute(self, "unix:uid"));
+            Files.createDirectories(directory, DurableFiles.OWNER_DIRECTORY);
+            var found = Files.readAttributes(directory, PosixFileAttributes.class, NOFOLLOW_LINKS);
+            if (!found.owner().equals(Files.getOwner(self))
+                    || !found.permissions().equals(DurableFiles.OWNER_DIRECTORY.value())) {
+                return "none";
+            }
+            var digest = Sha256.newDigest();
+            digest.update(
+                    (options + target.host() + System.getenv("SSH_AUTH_SOCK")).getBytes(UTF_8));
+            if (Files.isRegularFile(knownHosts())) {
+                digest.update(Files.readAllBytes(knownHosts()));
+            }
+            return directory + "/" + HexFormat.of().formatHex(digest.digest(), 0, 8) + "%C";
+        } catch (IOException _) {
+            return "none";
+        }
+    }
+
+    private static void send(
+            Process process, String script, List<String> arguments, InputStream payload) {
+        var lines = new StringBuilder(LOADER + "\n" + arguments.size() + "\n");
+        arguments.forEach(argument -> lines.append(line(argument)));
+        lines.append(line(script));
+        try (var in = process.getOutputStream()) {
+            in.write(lines.toString().getBytes(UTF_8));
+            payload.transferTo(in);
+        } catch (IOException _) {
+            // ssh or the script has exited, and reports why.
+        }
+    }
+
+    private static String line(String value) {
+        return value.replace("\\", "\\\\").replace("\n", "\\n") + "\n";
+    }
+
+    private static String quoted(Path file) {
+        return '"' + file.toString().replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+    }
+
+    private static void drain(InputStream from, ByteArrayOutputStream to) throws IOException {
+        var bytes = from.readNBytes(from.available());
+        to.write(bytes, 0, Math.min(bytes.length, OUTPUT_BYTES_MAX - to.size()));
+    }
+
+    private static Optional<String> afterStart(String output) {
+        var at = output.indexOf(STARTED + "\n");
+        return at < 0 ? Optional.empty() : Optional.of(output.substring(at + STARTED.length() + 1));
+    }
+}

@@ -1,0 +1,21 @@
+package dev.quorate.manager.host.ssh;
+
+import dev.quorate.OperatorException;
+
+import java.io.IOException;
+
+/// An SSH failure that does not show that the machine is down, and so never leads to its
+/// replacement.
+public final class SshException extends IOException {
+    private final OperatorException error;
+
+    SshException(OperatorException error) {
+        super(error.problem(), error);
+        this.error = error;
+    }
+
+    /// Returns the error that a command shows.
+    public OperatorException error() {
+        return error;
+    }
+}

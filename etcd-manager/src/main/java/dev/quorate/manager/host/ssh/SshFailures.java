@@ -1,0 +1,218 @@
+package dev.quorate.manager.host.ssh;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.io.Sha256;
+import dev.quorate.manager.spec.SshTarget;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/// Turns the debug log of a failed `ssh` into an exception. Only a silent machine gives a
+/// [ConnectException].
+record SshFailures(SshTarget target) {
+    private static final String UNCHANGED = "The command did not run on the host.";
+    private static final String UNKNOWN =
+            "The command may have taken effect on the host, or may still do so. It is safe to run"
+                    + " it again.";
+    private static final Pattern CONNECT =
+            Pattern.compile("(?m)^ssh: connect to host \\S+ port \\d+: (.*)");
+    private static final Pattern SILENT =
+            Pattern.compile("connection timed out|no route to host|host is down");
+    private static final Pattern OFFERED =
+            Pattern.compile("Server host (?:key|certificate): \\S+ (SHA256:[\\w+/]+)");
+    private static final Pattern RECORDED = Pattern.compile("Offending \\S+ key in (.*):(\\d+)");
+    private static final Pattern KEY = Pattern.compile("\\s(AAAA[A-Za-z0-9+/]+=*)");
+
+    /// The machine has answered, or a jump host is involved, whose failure says nothing about the
+    /// machine.
+    private static final Pattern NOT_SILENT =
+            Pattern.compile(
+                    "Connection established|master session id|Executing proxy|Connection refused");
+
+    /// @param log the standard error of an ssh that exited before the script started
+    IOException notStarted(String log) {
+        var reason = lastLine(log);
+        if (log.contains(SshConnection.LOGGED_IN) && reason.contains("sudo")) {
+            return failure(
+                    ErrorCode.SSH_SUDO_FAILED,
+                    reason,
+                    "allow sudo without a password, or log in as root\n"
+                            + login()
+                            + " sudo -n true");
+        }
+        if (log.contains("Host key verification failed")) {
+            return hostKey(log);
+        }
+        if (reason.contains("Permission denied (") || reason.contains("authentication failures")) {
+            return failure(
+                    ErrorCode.SSH_LOGIN_FAILED,
+                    reason,
+                    login()
+                            + " true  # must work without a prompt; check ssh.user and"
+                            + " ssh.identityFile in the spec");
+        }
+        var connect = CONNECT.matcher(log);
+        if (connect.find()) {
+            reason = connect.group(1).strip().toLowerCase(Locale.ROOT);
+            if (SILENT.matcher(reason).matches() && !NOT_SILENT.matcher(log).find()) {
+                return silent();
+            }
+        }
+        return failure(ErrorCode.SSH_FAILED, reason, login() + " true");
+    }
+
+    /// @param log the standard error of an ssh that had not started the script at the deadline
+    IOException notStartedInTime(String log) {
+        var shared = log.contains("Trying existing master") && !log.contains("ontrol socket ");
+        var waiting = shared || log.contains("Connecting to ");
+        return !waiting || NOT_SILENT.matcher(log).find()
+                ? unfinished(
+                        Failure.HOST_ACCESS,
+                        ErrorCode.SSH_LOGIN_TIMEOUT,
+                        "the login did not finish in time")
+                : silent();
+    }
+
+    SshException timedOut() {
+        return unfinished(
+                Failure.TIMED_OUT,
+                ErrorCode.SSH_TIMEOUT,
+                "the command did not finish in time; a disk may be hanging");
+    }
+
+    SshException lost() {
+        return unfinished(Failure.HOST_ACCESS, ErrorCode.SSH_FAILED, "the connection was lost");
+    }
+
+    SshException noClient(IOException cause) {
+        return failure(
+                ErrorCode.TOOL_MISSING,
+                String.valueOf(cause.getMessage()),
+                "install the OpenSSH client (openssh-client)");
+    }
+
+    /// Returns the error that a command shows for any failure of a connection.
+    OperatorException error(IOException failure) {
+        return failure instanceof SshException known
+                ? known.error()
+                : new OperatorException(
+                        Failure.HOST_ACCESS,
+                        ErrorCode.HOST_UNREACHABLE,
+                        String.valueOf(failure.getMessage()),
+                        UNCHANGED,
+                        login() + " true\nthen run the same command again",
+                        failure);
+    }
+
+    /// A dead machine alternates between a timeout and "no route to host", which must not look like
+    /// a new problem.
+    private ConnectException silent() {
+        return new ConnectException(problem("connection timed out or no route to host"));
+    }
+
+    private SshException hostKey(String log) {
+        var offered = OFFERED.matcher(log);
+        var fingerprint = offered.find() ? offered.group(1) : "unknown";
+        var trust =
+                "quorate host trust "
+                        + target.host()
+                        + target.port().map(port -> " --port " + port).orElse("");
+        var recorded = RECORDED.matcher(log);
+        return recorded.find()
+                ? failure(
+                        ErrorCode.SSH_HOST_KEY_CHANGED,
+                        "the host key has changed from %s (%s:%s) to %s"
+                                .formatted(
+                                        fingerprint(
+                                                recorded.group(1),
+                                                Integer.parseInt(recorded.group(2))),
+                                        recorded.group(1),
+                                        recorded.group(2),
+                                        fingerprint),
+                        trust
+                                + "  # only if the host was reinstalled; otherwise the connection"
+                                + " may be intercepted")
+                : failure(
+                        ErrorCode.SSH_HOST_KEY_UNKNOWN,
+                        "the host key %s is not trusted".formatted(fingerprint),
+                        trust);
+    }
+
+    private static String fingerprint(String file, int line) {
+        try {
+            var key =
+                    KEY.matcher(
+                            Files.readAllLines(Path.of(file), StandardCharsets.ISO_8859_1)
+                                    .get(line - 1));
+            return key.find()
+                    ? "SHA256:"
+                            + Base64.getEncoder()
+                                    .withoutPadding()
+                                    .encodeToString(
+                                            Sha256.newDigest()
+                                                    .digest(
+                                                            Base64.getDecoder()
+                                                                    .decode(key.group(1))))
+                    : "unknown";
+        } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException _) {
+            return "unknown";
+        }
+    }
+
+    private SshException unfinished(Failure failure, ErrorCode code, String reason) {
+        return new SshException(
+                new OperatorException(
+                        failure,
+                        code,
+                        problem(reason),
+                        UNKNOWN,
+                        login() + " true\nthen run the same command again"));
+    }
+
+    private SshException failure(ErrorCode code, String reason, String remedy) {
+        return new SshException(
+                new OperatorException(
+                        Failure.HOST_ACCESS, code, problem(reason), UNCHANGED, remedy));
+    }
+
+    private String problem(String reason) {
+        var name = target.host().contains(":") ? "[" + target.host() + "]" : target.host();
+        return "SSH to %s%s failed: %s"
+                .formatted(name, target.port().map(port -> ":" + port).orElse(""), reason);
+    }
+
+    /// Returns the command with which an operator can try the login.
+    private String login() {
+        return "ssh "
+                + target.port().map(port -> "-p " + port + " ").orElse("")
+                + target.identityFile()
+                        .map(key -> "-i '" + key.toString().replace("'", "'\\''") + "' ")
+                        .orElse("")
+                + target.user().map(user -> user + "@").orElse("")
+                + target.host();
+    }
+
+    private static String lastLine(String log) {
+        return log.lines()
+                .map(String::strip)
+                .filter(line ->
+                        !line.isEmpty()
+                                && !line.matches(
+                                        "(debug\\d:|Transferred:|Bytes per second:|Authenticated"
+                                                + " to) .*|"
+                                                + SshConnection.LOGGED_IN))
+                .reduce((_, later) -> later)
+                .map(line ->
+                        Text.printable(line.replaceFirst("^ssh: ", "").replaceFirst("\\.$", "")))
+                .orElse("the connection was closed");
+    }
+}
