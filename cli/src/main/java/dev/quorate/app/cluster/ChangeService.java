@@ -17,6 +17,7 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
@@ -24,6 +25,7 @@ import dev.quorate.restore.Restorer;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -150,9 +152,38 @@ public record ChangeService(AppContext app) {
             } catch (OperatorException failure) {
                 throw desired.equals(current) ? failure : withSpecUpdated(failure, cluster, intent);
             }
+            if (intent instanceof Intent.Reconcile) {
+                dropDrainedHosts(cluster, progress);
+            }
         }
         recordEnd(cluster, intent);
         return ChangeResult.of(report);
+    }
+
+    /// Removes the hosts whose members have moved from the stored spec.
+    private static void dropDrainedHosts(Cluster cluster, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (cluster.spec().hosts().stream().noneMatch(HostSpec::draining)) {
+            return;
+        }
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var hosts = new ArrayList<HostSpec>();
+        for (var at : view.hosts()) {
+            if (!at.spec().draining() || MemberHosts.mayHaveMember(view, at)) {
+                hosts.add(at.spec());
+            } else {
+                progress.note(
+                        "note:  host %s is no longer managed; %s"
+                                .formatted(
+                                        at.name(),
+                                        at.reachable()
+                                                ? "its quarantined data remains in "
+                                                        + at.spec().dataDir()
+                                                : "it is unreachable, so the removed member's data"
+                                                        + " and keys remain there"));
+            }
+        }
+        cluster.write(cluster.spec().withHosts(hosts));
     }
 
     /// Marks a cluster as being destroyed, so that the daemon no longer repairs it even if this

@@ -17,7 +17,6 @@ import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -86,7 +85,10 @@ public record ClusterCreator(AppContext app) {
                     PlanPreview.ofNew(
                             spec, ClusterRegistry.placements(spec), app.clock().instant());
         }
-        var hosts = spec.hosts().stream().limit(spec.members()).map(HostSpec::name).toList();
+        var hosts =
+                ClusterRegistry.placements(spec).stream()
+                        .map(placement -> placement.host())
+                        .toList();
         return new DryRun(
                 DryRunResult.of(spec.name(), preview), spec.version().toString(), hosts, preview);
     }

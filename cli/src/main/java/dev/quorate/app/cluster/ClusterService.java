@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.plan.model.Intent;
@@ -27,6 +28,9 @@ import java.util.stream.Collectors;
 /// Plans changes to a whole cluster and answers questions about it. [ChangeService] applies the
 /// plans.
 public record ClusterService(AppContext app) {
+
+    /// The name of the safety check that keeps a destroy from leaving members on unreachable hosts.
+    public static final String UNREACHABLE_HOSTS = "unreachable-hosts";
 
     /// Short, because flags are read from the process's command line and need no response from the
     /// member.
@@ -94,10 +98,38 @@ public record ClusterService(AppContext app) {
                 .plan(cluster, new Intent.MoveLeader(leader.member().id(), target), command);
     }
 
-    /// Plans stopping all members and quarantining their data.
-    public ChangePlan planDestroy(Cluster cluster) throws IOException, InterruptedException {
-        return new ChangeService(app)
-                .plan(cluster, new Intent.Destroy(), "cluster destroy " + cluster.name());
+    /// Plans stopping all members and quarantining their data. Unreachable servers without a member
+    /// are skipped.
+    ///
+    /// @param overrideReason present to skip all unreachable hosts; see [#UNREACHABLE_HOSTS]
+    public ChangePlan planDestroy(Cluster cluster, Optional<String> overrideReason)
+            throws IOException, InterruptedException {
+        var spec = cluster.spec();
+        if (overrideReason.isPresent() || !spec.hosts().stream().allMatch(HostSpec::local)) {
+            var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+            spec =
+                    spec.withHosts(
+                            view.hosts().stream()
+                                    .map(at ->
+                                            !at.reachable()
+                                                            && (overrideReason.isPresent()
+                                                                    || !MemberHosts.mayHaveMember(
+                                                                            view, at))
+                                                    ? at.spec().asDraining()
+                                                    : at.spec())
+                                    .toList());
+        }
+        var command =
+                "cluster destroy "
+                        + cluster.name()
+                        + overrideReason
+                                .map(reason ->
+                                        " --override %s --reason %s"
+                                                .formatted(
+                                                        UNREACHABLE_HOSTS,
+                                                        ShellText.quoted(reason)))
+                                .orElse("");
+        return new ChangeService(app).plan(cluster, new Intent.Destroy(), spec, command);
     }
 
     /// Returns the members that are running with other flags than the plan's spec sets.

@@ -45,6 +45,15 @@ public final class MemberHosts {
         return hosts.isEmpty() ? cluster.spec().hosts() : hosts;
     }
 
+    /// Returns whether a member of the cluster is or may be on the host.
+    static boolean mayHaveMember(ClusterView view, HostView at) {
+        return at.identity().filter(owner -> owner.ours()).isPresent()
+                || view.members().stream()
+                        .anyMatch(member -> member.host().filter(at::equals).isPresent())
+                || (!at.reachable()
+                        && view.membership().filter(list -> list.confirmed()).isEmpty());
+    }
+
     /// Finds a member by name or ID.
     public static MemberView member(ClusterView view, String nameOrId, String cluster) {
         return view.members().stream()

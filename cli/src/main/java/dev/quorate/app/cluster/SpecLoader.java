@@ -14,11 +14,13 @@ import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
+import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.FlagNames;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Reads a spec file and validates it as far as possible before anything is changed.
@@ -74,19 +76,42 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
                             .formatted(version, file, desired.version()),
                     "set `version: %s` in %s".formatted(version, file));
         }
-        var changedHosts =
-                MemberHosts.occupied(cluster).stream()
-                        .filter(host -> desired.host(host.name()).filter(host::equals).isEmpty())
-                        .map(HostSpec::name)
-                        .toList();
-        if (!changedHosts.isEmpty()) {
-            throw notApplicable(
-                    "%s changes or omits hosts that have members: %s"
-                            .formatted(file, String.join(", ", changedHosts)),
-                    "copy these hosts unchanged from %s\nto move a member, add a host with a new name, apply the spec, and then run:\nquorate member replace MEMBER --with HOST -c %s"
-                            .formatted(cluster.state().specFile(), current.name()));
+        return cluster.isExternal() ? desired : withOccupiedHosts(file, desired, cluster);
+    }
+
+    /// Keeps an omitted host in the spec, as draining, until its member has moved.
+    private ClusterSpec withOccupiedHosts(Path file, ClusterSpec desired, Cluster cluster)
+            throws IOException, InterruptedException {
+        var current = cluster.spec();
+        if (desired.hosts().containsAll(current.hosts())) {
+            return desired;
         }
-        return desired;
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var hosts = new ArrayList<>(desired.hosts());
+        var changed = new ArrayList<String>();
+        for (var at : view.hosts()) {
+            var wanted = desired.host(at.name());
+            if (!MemberHosts.mayHaveMember(view, at)
+                    || wanted.filter(at.spec()::samePlaceAs).isPresent()) {
+                continue;
+            }
+            hosts.add(at.spec().asDraining());
+            // The stored spec is invalid if another host took over the name, address, ports or
+            // directory.
+            if (new SpecReader(app.stateDirectory().store())
+                            .readStored("", SpecWriter.yaml(desired.withHosts(hosts)))
+                    instanceof SpecResult.Invalid) {
+                changed.add(hosts.removeLast().name());
+            }
+        }
+        if (!changed.isEmpty()) {
+            throw notApplicable(
+                    "%s changes hosts that have members: %s"
+                            .formatted(file, String.join(", ", changed)),
+                    "copy these hosts unchanged from %s\nto move a member, remove its host from the file and add another host with a new name"
+                            .formatted(cluster.state().specFile()));
+        }
+        return desired.withHosts(hosts);
     }
 
     private ClusterSpec read(Path file, SpecReader reader, List<HostSpec> existingHosts)

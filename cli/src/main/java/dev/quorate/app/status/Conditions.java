@@ -7,7 +7,6 @@ import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -63,6 +62,18 @@ public final class Conditions {
             throws IOException {
         var spec = recovery.spec();
         var conditions = new ArrayList<>(availability(spec, view, diagnosis));
+        for (var host : view.hosts()) {
+            if (!host.spec().local() && !host.reachable()) {
+                var etcd = host.answered().isPresent() ? " (etcd responds)" : "";
+                conditions.add(
+                        Condition.of(
+                                        Type.SSH_UNREACHABLE,
+                                        "SSH is unreachable on host %s%s: %s"
+                                                .formatted(
+                                                        host.name(), etcd, host.inspectionError()))
+                                .withRemedy("quorate host check -c " + spec.name()));
+            }
+        }
         conditions.addAll(recovery.conditions());
         var certificate =
                 spec.external().isPresent()
@@ -110,7 +121,7 @@ public final class Conditions {
                         ? "quorate dr runbook -c " + spec.name()
                         : diagnosis
                                 .remedy()
-                                .orElseGet(() -> repairCommand(spec.name(), quorum, members));
+                                .orElseGet(() -> repairCommand(spec.name(), view, members));
         var conditions = new ArrayList<Condition>();
         if (view.answers().isEmpty()) {
             conditions.add(
@@ -156,14 +167,54 @@ public final class Conditions {
                                         .formatted(member.label(), spec.name())
                                 : "";
                 conditions.add(
-                        Condition.of(Type.MEMBER_UNHEALTHY, member.describe())
+                        Condition.of(Type.MEMBER_UNHEALTHY, describe(member, view))
                                 .withRemedy(logs + remedy));
             }
         }
         return conditions;
     }
 
-    private static String repairCommand(String cluster, Quorum quorum, List<MemberStatus> members) {
+    /// Says which of SSH and etcd are unreachable on a server.
+    private static String describe(MemberStatus member, ClusterView view) {
+        var server =
+                view.host(member.host())
+                        .filter(host -> !host.spec().local() && host.answered().isEmpty());
+        if (server.isEmpty()
+                || (server.get().reachable()
+                        && member.state() != MemberStatus.State.UNRESPONSIVE)) {
+            return member.describe();
+        }
+        return (server.get().reachable()
+                        ? "%s is running on host %s, but etcd is unreachable"
+                        : "%s is unreachable: neither SSH nor etcd responds on host %s")
+                .formatted(member.label(), member.host());
+    }
+
+    private static String repairCommand(
+            String cluster, ClusterView view, List<MemberStatus> members) {
+        var quorum = view.quorum();
+        // `cluster apply` can do nothing about a server that it cannot reach.
+        var unreachable =
+                members.stream()
+                        .filter(member ->
+                                !member.responded()
+                                        && view.host(member.host())
+                                                .filter(host ->
+                                                        !host.spec().local() && !host.reachable())
+                                                .isPresent())
+                        .findFirst();
+        if (unreachable.isPresent()
+                || view.hosts().stream()
+                        .noneMatch(host -> host.spec().local() || host.reachable())) {
+            return "quorate host check -c "
+                    + cluster
+                    + unreachable
+                            .filter(_ -> quorum.held())
+                            .map(member ->
+                                    "\nquorate member replace %s -c %s  # only if the host is lost"
+                                            .formatted(member.label(), cluster))
+                            .orElse("");
+        }
         return members.stream()
                 .filter(member -> quorum.held() && member.needsReplacement())
                 .findFirst()

@@ -15,8 +15,6 @@ import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.HostFacts;
-import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.plan.PlanPreview;
@@ -60,7 +58,7 @@ public record StatusService(AppContext app) {
             throws IOException, InterruptedException {
         AppContext.requireNotDestroyed(cluster);
         var indexes = cluster.state().appliedIndexes();
-        var view = cluster.observe(timeout);
+        var view = cluster.observeForStatus(timeout);
         var expiry =
                 cluster.isExternal()
                         ? Conditions.externalCertificate(cluster.spec(), view.at())
@@ -173,12 +171,14 @@ public record StatusService(AppContext app) {
         }
     }
 
-    /// Returns the lineage ID. If no member responds, the cluster ID comes from the hosts' identity
-    /// records.
+    /// Returns the lineage ID. If no member responds, the cluster ID comes from the journal.
     private static Optional<String> lineage(Cluster cluster, ClusterView view)
             throws IOException, InterruptedException {
         var reported = view.membership().map(Membership::clusterId);
-        var clusterId = reported.isPresent() ? reported : recordedClusterId(cluster);
+        var clusterId =
+                reported.isPresent() || cluster.isExternal()
+                        ? reported
+                        : cluster.context().recordedClusterId();
         var incarnation = cluster.record().incarnation();
         var first = clusterId.map(id -> LineageId.of(id, incarnation));
         // After a rollback, the cluster has the same ID but a later lineage.
@@ -186,27 +186,6 @@ public record StatusService(AppContext app) {
                 .map(CurrentLineage::lineage)
                 .filter(last -> first.isEmpty() || last.startsWith(first.get().clusterId()))
                 .or(() -> first.map(LineageId::text));
-    }
-
-    private static Optional<Long> recordedClusterId(Cluster cluster)
-            throws IOException, InterruptedException {
-        var uid = cluster.record().uid();
-        for (var host : cluster.spec().hosts()) {
-            try {
-                var id =
-                        cluster.hosts()
-                                .inspect(host, AppContext.PROBE_TIMEOUT)
-                                .flatMap(HostFacts::identity)
-                                .filter(identity -> identity.clusterUid().equals(uid))
-                                .flatMap(IdentityRecord::clusterId);
-                if (id.isPresent()) {
-                    return id;
-                }
-            } catch (IOException _) {
-                // Try the next host.
-            }
-        }
-        return Optional.empty();
     }
 
     /// Lists all clusters. A cluster with unreadable files causes a warning and does not hide the

@@ -4,6 +4,7 @@ import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.state.ClusterRecord.State;
 
@@ -39,6 +40,7 @@ public final class ClusterDestroyCommand extends ChangeCommand {
     private @Nullable String confirm;
 
     @Mixin private ClusterOption option;
+    @Mixin private OverrideOptions override;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -63,7 +65,11 @@ public final class ClusterDestroyCommand extends ChangeCommand {
                     "This stops cluster \"%s\" and disconnects its clients. Its data is quarantined, not deleted."
                             .formatted(cluster.name());
             execute(
-                    new ClusterService(app()).planDestroy(cluster),
+                    new ClusterService(app())
+                            .planDestroy(
+                                    cluster,
+                                    override.reasonFor(
+                                            ClusterService.UNREACHABLE_HOSTS, spec.commandLine())),
                     () -> terminal.confirmByName(change, confirm, cluster.name(), warning),
                     subject(cluster) + " destroyed");
             if (!change.dryRun) {

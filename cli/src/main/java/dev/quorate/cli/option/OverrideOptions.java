@@ -15,7 +15,9 @@ public final class OverrideOptions {
             names = "--override",
             paramLabel = "CHECK",
             description =
-                    "Override a safety check. quorum-margin allows the cluster to lose quorum.")
+                    "Override a safety check. For stop and restart, quorum-margin allows the"
+                            + " cluster to lose quorum. For destroy, unreachable-hosts leaves lost"
+                            + " hosts as they are.")
     private @Nullable String check;
 
     @Option(

@@ -53,7 +53,7 @@ import java.util.TreeSet;
 /// An open handle to a cluster, with everything needed to observe it and, if it is managed, to
 /// change it.
 public final class Cluster implements AutoCloseable {
-    private static final int PROBES_MAX = 16;
+    private static final int PROBES_MAX = 64;
 
     private final StateDirectory stateDirectory;
     private final FileClusterState state;
@@ -291,6 +291,17 @@ public final class Cluster implements AutoCloseable {
     /// Observes the cluster using a different spec than the stored one.
     public ClusterView observe(ClusterSpec spec, Duration deadline)
             throws IOException, InterruptedException {
+        return observe(spec, deadline, Observer.Purpose.CHANGE);
+    }
+
+    /// Observes the cluster for a report. A dead server delays it by no more than the deadline.
+    public ClusterView observeForStatus(Duration deadline)
+            throws IOException, InterruptedException {
+        return observe(spec(), deadline, Observer.Purpose.STATUS);
+    }
+
+    private ClusterView observe(ClusterSpec spec, Duration deadline, Observer.Purpose purpose)
+            throws IOException, InterruptedException {
         if (external.isPresent()) {
             return observe(external.get(), deadline);
         }
@@ -298,7 +309,7 @@ public final class Cluster implements AutoCloseable {
         // rollback.
         var seen = state.appliedIndexes();
         return RollbackDetector.markRolledBack(
-                context.observer(spec).observe(spec, owner(), deadline),
+                context.observer(spec).observe(spec, owner(), deadline, purpose),
                 seen,
                 ConditionTracker.conditions(state));
     }

@@ -21,6 +21,7 @@ import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Opens and runs operations on one cluster. All external dependencies are interfaces, so the same
 /// code runs against real machines and in the simulation.
@@ -81,7 +83,25 @@ public record ClusterContext(
                 hosts,
                 clock,
                 fanOut,
-                (host, member) -> MemberFlags.running(spec, host, member, certificates));
+                (host, member) -> MemberFlags.running(spec, host, member, certificates),
+                this::recordedClusterId);
+    }
+
+    /// Returns etcd's cluster ID according to the journal, or empty if that is unreadable or has
+    /// none.
+    public Optional<Long> recordedClusterId() {
+        try {
+            return state.journal().operations().stream()
+                    .flatMap(operation -> operation.entries().stream())
+                    .flatMap(entry -> entry.step().stream())
+                    .flatMap(step ->
+                            step instanceof PlanStep.RecordMemberId recorded
+                                    ? Stream.of(recorded.clusterId())
+                                    : Stream.empty())
+                    .reduce((_, later) -> later);
+        } catch (IOException | OperatorException unreadable) {
+            return Optional.empty();
+        }
     }
 
     /// @param indexes the highest applied index observed for each member; the caller may update it

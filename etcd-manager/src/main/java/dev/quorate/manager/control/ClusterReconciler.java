@@ -148,7 +148,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         readJournal();
         var written = cluster.spec();
         var spec = withRunningVersion(written);
-        var view = observe(spec);
+        var view = observe(spec, Observer.Purpose.MONITOR);
         readJournal();
         var result = decide(written, spec, view);
         var decision = result.next();
@@ -203,10 +203,11 @@ public final class ClusterReconciler implements ClusterMonitor {
         events.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
     }
 
-    private ClusterView observe(ClusterSpec spec) throws IOException, InterruptedException {
+    private ClusterView observe(ClusterSpec spec, Observer.Purpose purpose)
+            throws IOException, InterruptedException {
         tracker.load();
         var begun = nanos.getAsLong();
-        var view = observer(spec).observe(spec, cluster.owner(), pollInterval.deadline());
+        var view = observer(spec).observe(spec, cluster.owner(), pollInterval.deadline(), purpose);
         var took = Duration.ofNanos(nanos.getAsLong() - begun);
         pollInterval = pollInterval.after(view, took);
         watch.listener().observed(spec, view, took);
@@ -239,6 +240,9 @@ public final class ClusterReconciler implements ClusterMonitor {
             operations = pages.operations();
             journal = JournalSummary.of(operations);
             journalStamp = stamp;
+            if (cachedObserver != null) {
+                cachedObserver.observer().expireInspections();
+            }
             watch.listener().read(operations);
         }
     }
@@ -381,7 +385,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         var runner =
                 cluster.runner(
                         wanted,
-                        () -> observe(spec),
+                        () -> observe(spec, Observer.Purpose.CHANGE),
                         runControl(lock, request.intent(), steady),
                         etcdBinaries,
                         Optional.empty(),

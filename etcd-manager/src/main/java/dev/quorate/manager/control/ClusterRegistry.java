@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -437,11 +438,26 @@ public final class ClusterRegistry {
                 "quorate cluster list  # then choose another name");
     }
 
-    /// Places the initial members on the first hosts in the spec.
+    /// Places the initial members on the first hosts in the spec, spreading them over zones.
     public static List<Placement> placements(ClusterSpec spec) {
-        return IntStream.range(0, spec.members())
-                .mapToObj(
-                        i -> new Placement(spec.hosts().get(i).name(), spec.name() + "-" + (i + 1)))
+        var chosen = new ArrayList<HostSpec>();
+        while (chosen.size() < spec.members()) {
+            chosen.add(
+                    spec.hosts().stream()
+                            .filter(host -> !chosen.contains(host))
+                            .min(
+                                    Comparator.comparingLong(host ->
+                                            chosen.stream()
+                                                    .filter(other ->
+                                                            !host.zone().isEmpty()
+                                                                    && other.zone()
+                                                                            .equals(host.zone()))
+                                                    .count()))
+                            .orElseThrow());
+        }
+        var hosts = spec.hosts().stream().filter(chosen::contains).toList();
+        return IntStream.range(0, hosts.size())
+                .mapToObj(i -> new Placement(hosts.get(i).name(), spec.name() + "-" + (i + 1)))
                 .toList();
     }
 }

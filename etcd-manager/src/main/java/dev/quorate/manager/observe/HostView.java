@@ -59,16 +59,28 @@ public record HostView(
     /// @param freeBytes the free space on the data volume; present only if the member exited on a
     ///   full disk
     /// @param readOnly whether a stopped member's directory is read-only
+    /// @param restarts the automatic restarts by systemd that this process has observed in the last
+    ///   minutes
     public record Diagnostics(
             OptionalLong logEnd,
             String otherVolume,
             List<String> drift,
             OptionalLong freeBytes,
-            boolean readOnly) {
+            boolean readOnly,
+            int restarts) {
         public static final Diagnostics NONE = new Diagnostics(OptionalLong.empty(), "", List.of());
 
         public Diagnostics(OptionalLong logEnd, String otherVolume, List<String> drift) {
             this(logEnd, otherVolume, drift, OptionalLong.empty(), false);
+        }
+
+        public Diagnostics(
+                OptionalLong logEnd,
+                String otherVolume,
+                List<String> drift,
+                OptionalLong freeBytes,
+                boolean readOnly) {
+            this(logEnd, otherVolume, drift, freeBytes, readOnly, 0);
         }
 
         public Diagnostics {
@@ -150,8 +162,8 @@ public record HostView(
         return runningSince.isPresent();
     }
 
-    /// Returns whether the host is up but its disk hangs or denies access. No data is known to be
-    /// lost.
+    /// Returns whether the host may be up although it cannot be inspected, as when its disk hangs
+    /// or SSH is refused. No data is known to be lost.
     public boolean unreadable() {
         return !reachable && data == Data.UNREADABLE;
     }
@@ -166,9 +178,10 @@ public record HostView(
         return reachable && identity.isEmpty() && data == Data.NONE && !running();
     }
 
-    /// Returns whether the host is empty and no other cluster's etcd uses its port.
+    /// Returns whether the host is empty, is still wanted, and no other cluster's etcd uses its
+    /// port.
     public boolean vacant() {
-        return isEmpty() && foreignCluster().isEmpty();
+        return isEmpty() && foreignCluster().isEmpty() && !spec.draining();
     }
 
     /// Returns whether data on the host can be quarantined. That fails on an unreadable disk and on
@@ -180,6 +193,7 @@ public record HostView(
     /// Returns whether a new member can use the host after its current member is removed.
     public boolean reusable() {
         return foreignCluster().isEmpty()
+                && !spec.draining()
                 && (isEmpty()
                         || (reachable
                                 && clearable()

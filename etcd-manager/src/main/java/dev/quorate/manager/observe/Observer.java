@@ -35,6 +35,7 @@ import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +44,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Inspects all hosts and probes all members concurrently. Each probe has its own deadline, so a
 /// frozen member does not delay the others. A missing response is a result, not an error.
@@ -55,6 +60,10 @@ public final class Observer {
     /// Generous, because a loaded disk can take seconds. A hung disk costs this timeout only once,
     /// since no new inspection starts until the previous one returns.
     private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
+
+    /// How long another server waits for a silent one. One answer in the whole grace period is
+    /// enough to prevent a replacement.
+    private static final Duration WITNESS_DEADLINE = Duration.ofSeconds(1);
 
     private final Etcd etcd;
     private final Host hosts;
@@ -69,10 +78,43 @@ public final class Observer {
     /// for the member of a host whose disk hangs.
     private volatile Optional<Long> clusterId = Optional.empty();
 
+    private final Supplier<Optional<Long>> recordedClusterId;
+    private final ServerInspections inspections = new ServerInspections();
+
+    /// The unreachable servers that had no member in the last observation. Probing them would only
+    /// cost a timeout.
+    private volatile Set<HostSpec> deadSpares = Set.of();
+
+    /// The purpose of an observation, which decides how servers are inspected.
+    public enum Purpose {
+        /// Deciding on a change. Every server is inspected, and has ample time to respond.
+        CHANGE,
+
+        /// The daemon's periodic check. A recent inspection is reused while etcd responds as
+        /// before.
+        MONITOR,
+
+        /// Reporting to an operator. A server has no more time than its member, and silence is not
+        /// confirmed from other servers.
+        STATUS
+    }
+
     private record Compared(String member, List<String> commandLine, List<String> drift) {}
 
     public Observer(
             Etcd etcd, Host hosts, InstantSource clock, FanOut fanOut, ExpectedFlags expected) {
+        this(etcd, hosts, clock, fanOut, expected, Optional::empty);
+    }
+
+    /// @param recordedClusterId provides etcd's cluster ID if no identity record can be read
+    public Observer(
+            Etcd etcd,
+            Host hosts,
+            InstantSource clock,
+            FanOut fanOut,
+            ExpectedFlags expected,
+            Supplier<Optional<Long>> recordedClusterId) {
+        this.recordedClusterId = recordedClusterId;
         this.etcd = etcd;
         this.hosts = hosts;
         this.clock = clock;
@@ -84,19 +126,95 @@ public final class Observer {
     ///   leader, an observation takes at most three timeouts plus the disk inspection.
     public ClusterView observe(ClusterSpec spec, ExpectedOwner owner, Duration deadline)
             throws InterruptedException {
-        var seen = fanOut.map(spec.hosts(), host -> observeHost(host, owner, deadline));
+        return observe(spec, owner, deadline, Purpose.CHANGE);
+    }
+
+    /// Makes the next observation inspect every server, because another process has changed
+    /// something.
+    public void expireInspections() {
+        inspections.expire(Optional.empty());
+    }
+
+    public ClusterView observe(
+            ClusterSpec spec, ExpectedOwner owner, Duration deadline, Purpose purpose)
+            throws InterruptedException {
+        var seen = fanOut.map(spec.hosts(), host -> observeHost(host, owner, deadline, purpose));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
         var allRead = seen.stream().allMatch(observeHost -> observeHost.host().reachable());
+        if (!allRead && clusterId.isEmpty() && !spec.hosts().stream().allMatch(HostSpec::local)) {
+            clusterId = recordedClusterId.get();
+        }
         var looks =
                 seen.stream()
                         .map(observeHost ->
                                 observeHost.with(checkClusterId(observeHost.host(), allRead)))
                         .toList();
         var membership = membership(looks.stream().map(Inspection::host).toList(), deadline);
-        return new ClusterView(
-                clock.instant(), membership, new IdentityConflicts(looks, membership).resolved());
+        var resolved = new IdentityConflicts(looks, membership).resolved();
+        var peerUrls =
+                membership.stream()
+                        .flatMap(list -> list.members().stream())
+                        .flatMap(member -> member.peerUrls().stream())
+                        .toList();
+        deadSpares =
+                resolved.stream()
+                        .filter(at ->
+                                membership.isPresent()
+                                        && !at.reachable()
+                                        && !peerUrls.contains(at.spec().peerUrl()))
+                        .map(HostView::spec)
+                        .collect(Collectors.toSet());
+        var views = new ArrayList<HostView>();
+        for (var at : resolved) {
+            var silent =
+                    !at.spec().local()
+                            && !at.reachable()
+                            && !at.unreadable()
+                            && at.answered().isEmpty()
+                            && peerUrls.contains(at.spec().peerUrl());
+            views.add(silent && purpose != Purpose.STATUS ? confirmSilence(at, resolved) : at);
+        }
+        return new ClusterView(clock.instant(), membership, views);
+    }
+
+    /// Asks the servers of the healthy members whether they reach a member's silent server. Unless
+    /// all of them say no, the server counts as up, because only this machine may be cut off from
+    /// it.
+    private HostView confirmSilence(HostView silent, List<HostView> all) {
+        var witnesses =
+                all.stream()
+                        .filter(at -> at.answered().filter(Answered::linearizable).isPresent())
+                        .toList();
+        var doubts =
+                fanOut.map(witnesses, witness -> doubt(witness.spec(), silent.spec())).stream()
+                        .flatMap(Optional::stream)
+                        .findFirst()
+                        .or(() ->
+                                Optional.of("no healthy member can confirm that the host is down")
+                                        .filter(_ -> witnesses.isEmpty()));
+        return doubts.map(why ->
+                        uninspected(
+                                silent.spec(),
+                                Data.UNREADABLE,
+                                Optional.of(silent.inspectionError() + "; " + why),
+                                silent.probe()))
+                .orElse(silent);
+    }
+
+    private Optional<String> doubt(HostSpec witness, HostSpec silent) {
+        try {
+            // A member on this machine sees what the failed inspection saw.
+            return !witness.local() && hosts.reaches(witness, silent, WITNESS_DEADLINE)
+                    ? Optional.of("host %s still reaches it".formatted(witness.name()))
+                    : Optional.empty();
+        } catch (IOException unknown) {
+            LOG.debug("cannot check {} from {}", silent.name(), witness.name(), unknown);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return Optional.of("host %s cannot confirm that it is down".formatted(witness.name()));
     }
 
     /// Checks which cluster a responding etcd belongs to. A host without a record, such as a spare,
@@ -121,9 +239,16 @@ public final class Observer {
                                 "cannot identify the responding etcd while a host is unreachable"));
     }
 
-    private Inspection observeHost(HostSpec host, ExpectedOwner owner, Duration deadline) {
+    private Inspection observeHost(
+            HostSpec host, ExpectedOwner owner, Duration deadline, Purpose purpose) {
         try {
-            return inspect(host, owner, deadline);
+            return host.local()
+                    ? inspect(
+                            host,
+                            owner,
+                            () -> hosts.inspect(host, INSPECTION_MAX),
+                            expected -> probe(host, expected, deadline))
+                    : observeServer(host, owner, deadline, purpose);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return new Inspection(
@@ -131,17 +256,74 @@ public final class Observer {
         }
     }
 
-    private Inspection inspect(HostSpec host, ExpectedOwner owner, Duration deadline)
+    private interface FactSource {
+        Optional<HostFacts> read() throws IOException, InterruptedException;
+    }
+
+    private interface Probe {
+        ProbeResult of(Optional<Long> expectedClusterId) throws InterruptedException;
+    }
+
+    /// Probes etcd while the server is inspected, because a dead server makes both wait.
+    /// [#checkClusterId] checks the response afterward.
+    private Inspection observeServer(
+            HostSpec host, ExpectedOwner owner, Duration deadline, Purpose purpose)
+            throws InterruptedException {
+        var probing =
+                new FutureTask<ProbeResult>(() ->
+                        deadSpares.contains(host)
+                                ? new NoResponse("not probed")
+                                : probe(host, Optional.empty(), deadline));
+        Thread.startVirtualThread(probing);
+        Probe probe =
+                _ -> {
+                    try {
+                        return probing.get();
+                    } catch (ExecutionException failed) {
+                        throw new IllegalStateException(failed.getCause());
+                    }
+                };
+        try {
+            return inspect(
+                    host,
+                    owner,
+                    () -> {
+                        var known =
+                                purpose == Purpose.MONITOR
+                                                && inspections.isRecent(host, clock.instant())
+                                        ? inspections.reusable(host, probe.of(Optional.empty()))
+                                        : Optional.<HostFacts>empty();
+                        if (known.isPresent()) {
+                            return known;
+                        }
+                        inspections.expire(Optional.of(host));
+                        var facts =
+                                hosts.inspect(
+                                        host,
+                                        purpose == Purpose.STATUS ? deadline : INSPECTION_MAX);
+                        if (facts.isPresent()) {
+                            inspections.put(
+                                    host, facts.get(), probe.of(Optional.empty()), clock.instant());
+                        }
+                        return facts;
+                    },
+                    probe);
+        } finally {
+            probing.cancel(true);
+        }
+    }
+
+    private Inspection inspect(HostSpec host, ExpectedOwner owner, FactSource source, Probe probe)
             throws InterruptedException {
         try {
-            var facts = hosts.inspect(host, INSPECTION_MAX);
+            var facts = source.read();
             if (facts.isEmpty()) {
                 return new Inspection(
                         uninspected(
                                 host,
                                 Data.UNREADABLE,
                                 Optional.empty(),
-                                probeUninspected(host, deadline)));
+                                probeUninspected(host, probe)));
             }
             var expected = facts.get().identity().flatMap(IdentityRecord::clusterId);
             facts.get()
@@ -150,13 +332,12 @@ public final class Observer {
                     .flatMap(IdentityRecord::clusterId)
                     .ifPresent(id -> clusterId = Optional.of(id));
             return new Inspection(
-                    view(host, owner, facts.get(), probe(host, expected, deadline)),
+                    view(host, owner, facts.get(), probe.of(expected)),
                     conflictingWriter(owner, facts.get()));
         } catch (ConnectException unreachable) {
             var why = String.valueOf(unreachable.getMessage());
             return new Inspection(
-                    uninspected(
-                            host, Data.NONE, Optional.of(why), probeUninspected(host, deadline)));
+                    uninspected(host, Data.NONE, Optional.of(why), probeUninspected(host, probe)));
         } catch (IOException unreadable) {
             var why = describe(host, unreadable);
             return new Inspection(
@@ -164,7 +345,7 @@ public final class Observer {
                             host,
                             Data.UNREADABLE,
                             Optional.of(why),
-                            probeUninspected(host, deadline)));
+                            probeUninspected(host, probe)));
         }
     }
 
@@ -197,17 +378,19 @@ public final class Observer {
         return switch (unreadable) {
             case AccessDeniedException denied -> denied.getFile() + ": permission denied";
             case FileSystemException file -> String.valueOf(file.getMessage());
-            default -> "%s: %s".formatted(host.dataDir(), unreadable.getMessage());
+            default ->
+                    host.local()
+                            ? "%s: %s".formatted(host.dataDir(), unreadable.getMessage())
+                            : String.valueOf(unreadable.getMessage());
         };
     }
 
     /// Probes a host that could not be inspected. Its member may be healthy despite a slow disk or
     /// unreadable files.
-    private ProbeResult probeUninspected(HostSpec host, Duration deadline)
-            throws InterruptedException {
+    private ProbeResult probeUninspected(HostSpec host, Probe probe) throws InterruptedException {
         var expected = clusterId;
-        return expected.isPresent()
-                ? probe(host, expected, deadline)
+        return expected.isPresent() || !host.local()
+                ? probe.of(expected)
                 : new NoResponse("cannot identify the member because its host cannot be inspected");
     }
 
@@ -258,17 +441,26 @@ public final class Observer {
                         facts.logEnd(),
                         facts.otherVolume(),
                         identity.filter(DataOwner::ours)
-                                .map(record -> drift(host, record, facts))
+                                .map(record ->
+                                        Stream.concat(
+                                                        drift(host, record, facts).stream(),
+                                                        facts.unit().stream()
+                                                                .flatMap(unit ->
+                                                                        unit.drift().stream()))
+                                                .toList())
                                 .orElse(List.of()),
                         facts.failure().cause() == MemberFailure.Cause.DISK_FULL
                                         && facts.freeBytes() >= 0
                                 ? OptionalLong.of(facts.freeBytes())
                                 : OptionalLong.empty(),
-                        facts.readOnly()));
+                        facts.readOnly(),
+                        inspections.recentRestarts(host)));
     }
 
     private List<String> drift(HostSpec host, DataOwner identity, HostFacts facts) {
-        if (!(facts.process() instanceof MemberProcess.Running running)) {
+        // The command line is empty while systemd is about to restart the member.
+        if (!(facts.process() instanceof MemberProcess.Running running)
+                || running.commandLine().isEmpty()) {
             return List.of();
         }
         var runs = running.commandLine();

@@ -18,6 +18,9 @@ import java.util.Optional;
 
 /// Reports the problems that automatic repair does not fix, each with a remedy for the operator.
 record DegradedConditions(PlanContext context) {
+    /// The number of restarts by systemd within minutes that counts as a crash loop.
+    private static final int RESTARTS_MAX = 3;
+
     List<Decision> all() {
         var concerns = new ArrayList<Decision>();
         for (var seen : context.view().voters()) {
@@ -25,7 +28,7 @@ record DegradedConditions(PlanContext context) {
         }
         tooMany().ifPresent(concerns::add);
         for (var host : context.view().hosts()) {
-            drift(host).ifPresent(concerns::add);
+            crashLoop(host).or(() -> drift(host)).ifPresent(concerns::add);
         }
         return concerns;
     }
@@ -51,6 +54,21 @@ record DegradedConditions(PlanContext context) {
                     seen.host().filter(context::livesElsewhere).map(host -> copied(seen, host));
             case LEARNING, CORRUPT -> Optional.empty();
         };
+    }
+
+    /// Reports a member that systemd keeps restarting. Once systemd gives up, [RestartPolicy] takes
+    /// over.
+    private Optional<Decision> crashLoop(HostView host) {
+        var member = PlanContext.memberOf(host);
+        return host.running() && host.diagnostics().restarts() >= RESTARTS_MAX
+                ? Optional.of(
+                        new Refuse(
+                                ErrorCode.CRASH_LOOP,
+                                "%s is crash-looping: systemd has restarted it several times in the last 10m"
+                                        .formatted(member),
+                                "quorate member logs %s -c %s"
+                                        .formatted(member, context.spec().name())))
+                : Optional.empty();
     }
 
     private Refuse copied(MemberView seen, HostView host) {

@@ -35,7 +35,8 @@ record MembershipPlanner(PlanContext context) {
             case Replace replace -> replace(replace.target(), replace.onto());
             // Remove only the named member, even if there are still too many voters.
             case Remove remove -> remove(remove.target()).or(() -> grow(Optional.empty()));
-            case Intent.Reconcile converge -> replaceLost().or(() -> resize(converge.onto()));
+            case Intent.Reconcile converge ->
+                    replaceLost().or(this::drain).or(() -> resize(converge.onto()));
             case Intent.Repair _,
                     Intent.MoveLeader _,
                     Intent.Promote _,
@@ -66,6 +67,19 @@ record MembershipPlanner(PlanContext context) {
                                         : "the member's data is corrupt"));
     }
 
+    /// Moves a voter off a host that was removed from the spec, the least healthy one first.
+    private Optional<Decision> drain() {
+        return context.view().voters().stream()
+                .filter(seen -> seen.host().filter(host -> host.spec().draining()).isPresent())
+                .min(removalOrder())
+                .map(seen ->
+                        replacing(seen, Optional.empty(), "its host was removed from the spec"));
+    }
+
+    private static String zoneOf(MemberView seen) {
+        return seen.host().map(host -> host.spec().zone()).orElse("");
+    }
+
     private Optional<Decision> replace(MemberId target, Optional<String> onto) {
         var seen = context.view().member(target);
         if (seen.isEmpty()) {
@@ -75,7 +89,7 @@ record MembershipPlanner(PlanContext context) {
     }
 
     Decision replacing(MemberView target, Optional<String> onto, String reason) {
-        var spare = onto.flatMap(context.view()::host).or(context::vacantHost);
+        var spare = onto.flatMap(context.view()::host).or(() -> context.vacantHost(zoneOf(target)));
         if (context.view().voters().size() > context.spec().members()) {
             return removeVoter(target, reason + "; its replacement is already a voter");
         }
@@ -98,7 +112,13 @@ record MembershipPlanner(PlanContext context) {
                 ErrorCode.NO_FREE_HOST,
                 "cannot replace %s: no host is available for the new member"
                         .formatted(target.member().label()),
-                "quorate member remove %1$s -c %2$s\nquorate member add -c %2$s  # uses a new directory on this machine"
+                (context.allLocal()
+                                ? "quorate member remove %1$s -c %2$s\n"
+                                      + "quorate member add -c %2$s  # uses a new directory on this"
+                                      + " machine"
+                                : "quorate host check -c %2$s  # shows whether a spare is usable\n"
+                                        + "quorate cluster apply -f FILE -c %2$s  # after adding a"
+                                        + " host to FILE")
                         .formatted(target.member().label(), context.spec().name()));
     }
 
@@ -139,11 +159,12 @@ record MembershipPlanner(PlanContext context) {
     }
 
     /// Orders voters for removal: members without a host in the spec first, then the least healthy,
-    /// then followers, then the last host in the spec.
+    /// then those in the zone with the most voters, then followers, then the last host in the spec.
     private Comparator<MemberView> removalOrder() {
         var order = context.view().hosts();
         return Comparator.comparing((MemberView seen) -> seen.host().isPresent())
                 .thenComparing(seen -> seen.state(), Comparator.reverseOrder())
+                .thenComparingLong(seen -> -context.votersIn(zoneOf(seen)))
                 .thenComparing(context::leads)
                 .thenComparing(
                         seen -> seen.host().map(order::indexOf).orElse(-1),
@@ -222,9 +243,9 @@ record MembershipPlanner(PlanContext context) {
                 ErrorCode.NO_FREE_HOST,
                 occupied.isEmpty()
                         ? "cannot add a member: every host in the spec already has one"
-                        : "cannot add a member: the spare hosts are not empty (%s)"
+                        : "cannot add a member: the spare hosts are not empty or not reachable (%s)"
                                 .formatted(String.join(", ", occupied)),
-                (occupied.isEmpty()
+                (occupied.isEmpty() || !context.allLocal()
                                 ? "quorate cluster apply -f FILE -c %s  # after adding a host to"
                                         + " FILE"
                                 : "quorate member add -c %s  # uses a new directory on this"

@@ -17,6 +17,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
@@ -203,8 +204,10 @@ record PlanContext(
 
     /// Returns the remedy for a host that cannot be inspected.
     String inspectionRemedy(HostView host) {
-        return "make sure that this user can read and write %s and the files next to it\nquorate cluster status -c %s"
-                .formatted(host.spec().dataDir(), spec.name());
+        return !host.spec().local()
+                ? "quorate host check -c " + spec.name()
+                : "make sure that this user can read and write %s and the files next to it\nquorate cluster status -c %s"
+                        .formatted(host.spec().dataDir(), spec.name());
     }
 
     static String memberOf(HostView host) {
@@ -214,9 +217,20 @@ record PlanContext(
     /// Selects a free host for a new member, preferring the zone with the fewest voters and then
     /// the order in the spec.
     Optional<HostView> vacantHost() {
+        return vacantHost("");
+    }
+
+    /// @param vacated the zone of a voter that the new member replaces, which then has one voter
+    ///   fewer
+    Optional<HostView> vacantHost(String vacated) {
         return view.hosts().stream()
                 .filter(this::free)
-                .min(Comparator.comparingLong(host -> votersIn(host.spec().zone())));
+                .min(
+                        Comparator.comparingLong(host ->
+                                votersIn(host.spec().zone())
+                                        - (!vacated.isEmpty() && vacated.equals(host.spec().zone())
+                                                ? 1
+                                                : 0)));
     }
 
     /// Returns whether a new member can use the host. etcd rejects the peer URL of an existing
@@ -241,7 +255,7 @@ record PlanContext(
                 .findFirst();
     }
 
-    private long votersIn(String zone) {
+    long votersIn(String zone) {
         if (zone.isEmpty()) {
             return 0;
         }
@@ -328,9 +342,16 @@ record PlanContext(
         return new Decision.Converged("%1$d/%1$d members healthy".formatted(view.voters().size()));
     }
 
+    /// Returns whether every host is this machine, so that Quorate can add more hosts itself.
+    boolean allLocal() {
+        return spec.hosts().stream().allMatch(HostSpec::local);
+    }
+
     /// Returns the command that plans a restore of the latest backup into a new cluster.
     String restoreCommand() {
-        return "quorate restore plan -c %s --latest --as NAME --local %d"
-                .formatted(spec.name(), spec.membersForNewCluster());
+        return !allLocal()
+                ? "quorate restore plan -c %s --latest --as NAME -f FILE".formatted(spec.name())
+                : "quorate restore plan -c %s --latest --as NAME --local %d"
+                        .formatted(spec.name(), spec.membersForNewCluster());
     }
 }

@@ -64,6 +64,12 @@ record ProcessPlanner(PlanContext context) {
                 return stopMember(host, accepted, "requested by the operator");
             }
         }
+        for (var host : chosen(hosts)) {
+            if (!host.reachable()) {
+                return context.inspectionFailed(
+                        host, "cannot confirm that the member on host %s is stopped");
+            }
+        }
         return new Converged("the requested members are stopped");
     }
 

@@ -143,7 +143,7 @@ record ReplacementPolicy(PlanContext context) {
                 context.view().hosts().stream()
                         .filter(host ->
                                 !host.spec().peerUrl().equals(hostOf(lost).spec().peerUrl()))
-                        .filter(host -> !host.reachable())
+                        .filter(host -> !host.reachable() && context.memberAt(host).isPresent())
                         .map(host -> host.name())
                         .toList();
         var unhealthy =

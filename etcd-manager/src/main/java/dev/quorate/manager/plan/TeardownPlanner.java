@@ -5,6 +5,7 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
 
@@ -13,9 +14,16 @@ import dev.quorate.manager.plan.model.PlanStep.StopMember;
 record TeardownPlanner(PlanContext context) {
     Decision decide() {
         for (var host : context.view().hosts()) {
-            if (!host.reachable()) {
-                return context.inspectionFailed(
-                        host, "cannot confirm that no member is running on host %s");
+            if (!host.reachable() && !host.spec().draining()) {
+                var refuse =
+                        context.inspectionFailed(
+                                host, "cannot confirm that no member is running on host %s");
+                return new Refuse(
+                        refuse.code(),
+                        refuse.problem(),
+                        refuse.remedy()
+                                + "\nquorate cluster destroy %s --override unreachable-hosts --reason lost  # only if the host is lost"
+                                        .formatted(context.spec().name()));
             }
             if (host.running() && owned(host)) {
                 return context.guard()
@@ -36,7 +44,16 @@ record TeardownPlanner(PlanContext context) {
                                                 + " deleted");
             }
         }
-        return new Converged("all members stopped and their data quarantined");
+        var skipped =
+                context.view().hosts().stream()
+                        .filter(host -> !host.reachable())
+                        .map(HostView::name)
+                        .toList();
+        return new Converged(
+                "all members stopped and their data quarantined"
+                        + (skipped.isEmpty()
+                                ? ""
+                                : ", except on unreachable hosts: " + String.join(", ", skipped)));
     }
 
     private static boolean owned(HostView host) {
