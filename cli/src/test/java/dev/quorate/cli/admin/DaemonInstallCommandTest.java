@@ -1,0 +1,42 @@
+package dev.quorate.cli.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.cli.Shell;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+
+/// Tests the parts of `daemon install` that need no systemd.
+class DaemonInstallCommandTest {
+    @TempDir private Path directory;
+
+    @Test
+    void dryRunPrintsOnlyTheUnit() {
+        var home = directory.resolve("home");
+
+        var run =
+                new Shell(home).run("daemon", "install", "--dry-run", "--listen", "127.0.0.1:9000");
+
+        assertThat(run.exit()).isZero();
+        assertThat(run.out())
+                .startsWith("# Written by")
+                .endsWith("WantedBy=multi-user.target\n")
+                .contains(
+                        "\nType=notify\n",
+                        "\nKillMode=process\n",
+                        "\nUser=" + System.getProperty("user.name") + "\n",
+                        "QUORATE_HOME=" + home,
+                        " daemon run --listen 127.0.0.1:9000\n");
+        assertThat(home).doesNotExist();
+    }
+
+    @Test
+    void refusesInvalidListenAddress() {
+        var run = new Shell(directory).run("daemon", "install", "--dry-run", "--listen", "nowhere");
+
+        assertThat(run.exit()).isEqualTo(2);
+    }
+}
