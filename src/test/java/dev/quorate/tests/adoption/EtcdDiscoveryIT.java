@@ -8,12 +8,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
 import dev.quorate.app.adoption.ConnectionCheck;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -143,8 +145,46 @@ class EtcdDiscoveryIT {
         assertFindsMutualTls("127.0.0.1");
         assertThat(discover().source()).isEqualTo("etcd process " + pid);
         assertThat(discover().notes()).isEmpty();
-        assertThat(new EtcdDiscovery(root).runningBinaries())
-                .containsExactly(ETCD.etcd().toRealPath().getParent());
+        assertThat(runningBinaries()).containsExactly(ETCD.etcd().toRealPath().getParent());
+        assertThat(new EtcdDiscovery(root).runningBinaries(List.of(Ports.free()))).isEmpty();
+    }
+
+    private List<Path> runningBinaries() {
+        return new EtcdDiscovery(root)
+                .runningBinaries(List.of(discover().spec().endpoints().getFirst().getPort()));
+    }
+
+    @Test
+    void ignoresAProcessOfAnotherLoginAccount() throws Exception {
+        var process = Files.createDirectories(root.resolve("proc/4711"));
+        Files.writeString(process.resolve("cmdline"), "etcd\0");
+        Files.writeString(process.resolve("status"), "Name:\tetcd\nUid:\t54321\t0\t0\t0\n");
+        assertThatThrownBy(this::discover)
+                .hasMessageContaining("found no etcd")
+                .hasMessageContaining("belongs to another user's login account");
+    }
+
+    @Test
+    void copiesOnlyBinariesThatNoOtherUserCanReplace() throws Exception {
+        var bin = Files.createDirectories(work.resolve("usr/bin"));
+        for (var name : List.of("etcd", "etcdctl", "etcdutl")) {
+            Files.copy(ETCD.directory().resolve(name), bin.resolve(name));
+        }
+        var releases =
+                new AppContext(
+                                Map.of("QUORATE_CACHE", work.resolve("cache").toString()),
+                                InstantSource.system())
+                        .releases();
+        var version = EtcdVersion.parse(ETCD.version());
+        Files.setPosixFilePermissions(
+                work.resolve("usr"), PosixFilePermissions.fromString("rwxrwxr-x"));
+        assertThat(releases.importRunning(version, bin)).isEmpty();
+        Files.setPosixFilePermissions(
+                work.resolve("usr"), PosixFilePermissions.fromString("rwxr-xr-x"));
+        assertThat(releases.importRunning(EtcdVersion.OLDEST_SUPPORTED, bin))
+                .as("another minor version")
+                .isEmpty();
+        assertThat(releases.importRunning(version, bin)).isPresent();
     }
 
     private Map<String, String> tlsVariables(Path directory) {
@@ -199,7 +239,7 @@ class EtcdDiscoveryIT {
         start(tlsVariables(certs), "unshare", "-m", "sh", "-c", script);
 
         assertFindsMutualTls("127.0.0.1");
-        assertThat(new EtcdDiscovery(root).runningBinaries())
+        assertThat(runningBinaries())
                 .singleElement()
                 .satisfies(directory -> assertThat(directory.resolve("etcd")).isExecutable());
     }
@@ -230,7 +270,7 @@ class EtcdDiscoveryIT {
                                 .pid());
         Files.createSymbolicLink(
                 Files.createDirectory(root.resolve("proc")).resolve(pid), Path.of("/proc", pid));
-        assertThat(new EtcdDiscovery(root).runningBinaries()).hasSize(1);
+
         assertThatThrownBy(this::discover).hasMessageContaining("found no etcd");
     }
 
@@ -266,6 +306,7 @@ class EtcdDiscoveryIT {
 
     private void process(int pid, String environment, String command) throws IOException {
         write("/proc/" + pid + "/cmdline", command.replace(' ', '\0') + "\0");
+        write("/proc/" + pid + "/status", "Uid:\t0\t0\t0\t0\n");
         write("/proc/" + pid + "/environ", environment.replace('\n', '\0'));
         Files.createSymbolicLink(file("/proc/" + pid + "/root"), root);
     }

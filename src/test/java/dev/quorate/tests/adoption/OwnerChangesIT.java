@@ -4,6 +4,7 @@ import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.Ports;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /// Tests that Quorate follows what the owner of an external cluster does, without help.
 class OwnerChangesIT {
@@ -81,6 +83,97 @@ class OwnerChangesIT {
             assertThat(status.err().replaceAll("\\s+", " "))
                     .contains("belongs to cluster", "is served by member");
         }
+    }
+
+    @Tag("full")
+    @Test
+    void staysWithTheMajorityIfTheAdoptedMemberStartsAClusterOfItsOwn() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            etcd.addMember();
+            etcd.addMember();
+            etcd.etcdctl("put", "own", "value");
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            var lineage = prod.lineage();
+            var first = etcd.member(1);
+            first.kill();
+            etcd.member(2).kill();
+            etcd.member(3).kill();
+            Directories.delete(first.dataDirectory());
+            // Like kubeadm's first node, it names only itself in --initial-cluster.
+            first.start();
+            await(
+                    "a cluster of one",
+                    () -> prod.status().out(),
+                    text -> text.contains("1/1 healthy"));
+            first.kill();
+            etcd.member(2).start();
+            etcd.member(3).start();
+            await(
+                    "the real cluster",
+                    () -> prod.status().out(),
+                    text -> text.contains("2/3 healthy"));
+            assertThat(prod.lineage()).isEqualTo(lineage);
+            quorate.succeed("backup", "now", "-c", "prod");
+            assertThat(prod.restored("--latest")).containsEntry("own", "value");
+        }
+    }
+
+    @Tag("full")
+    @Test
+    void restoresInPlaceWithTheCommandsOfTheRunbook() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            etcd.etcdctl("put", "key", "backed up");
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            var lineage = prod.lineage();
+            prod.put("key", "lost");
+            var blocks =
+                    Pattern.compile("(?s)```sh\n(.*?)```")
+                            .matcher(quorate.succeed("dr", "runbook", "-c", "prod").out())
+                            .results()
+                            .map(block -> block.group(1))
+                            .filter(block ->
+                                    block.startsWith(
+                                                    "quorate restore run -c prod --latest"
+                                                            + " --to-file")
+                                            || block.startsWith("DATA="))
+                            .map(block ->
+                                    block.replace(
+                                                    "/root/etcd-restore.db",
+                                                    directory.resolve("restore.db").toString())
+                                            .replace(
+                                                    "DATA=/var/lib/etcd",
+                                                    "DATA=" + etcd.member(1).dataDirectory())
+                                            .replace("flock -w 60", "flock -w 1"))
+                            .toList();
+            assertThat(blocks).hasSize(2);
+            assertThat(shell(etcd, blocks.getFirst())).isZero();
+            assertThat(shell(etcd, blocks.getLast())).as("while etcd is running").isNotZero();
+            etcd.member(1).stop();
+            assertThat(shell(etcd, blocks.getLast())).isZero();
+            etcd.member(1).start();
+            etcd.awaitReady();
+            assertThat(prod.live()).isEqualTo(Map.of("key", "backed up"));
+            assertThat(quorate.run("backup", "now", "-c", "prod").expect(3).err())
+                    .contains(NEW_LINEAGE);
+            assertThat(prod.lineage()).isNotEqualTo(lineage);
+        }
+    }
+
+    private int shell(ExternalEtcd etcd, String script) throws Exception {
+        var builder =
+                new ProcessBuilder("sh", "-c", script)
+                        .redirectErrorStream(true)
+                        .redirectOutput(directory.resolve("shell.log").toFile());
+        builder.environment().putAll(quorate.environment());
+        builder.environment()
+                .put(
+                        "PATH",
+                        "%s:%s:%s"
+                                .formatted(
+                                        Quorate.binDirectory(),
+                                        etcd.programs().directory(),
+                                        System.getenv("PATH")));
+        return builder.start().waitFor();
     }
 
     @Test

@@ -87,10 +87,15 @@ final class SnapshotCheck implements Check {
         return new Checked(report, suspicions);
     }
 
-    /// Returns whether the snapshot proves that the cluster does not continue the history in the
-    /// earlier backups and the archive.
+    /// Returns whether the cluster does not continue the history in the earlier backups and the
+    /// archive. A snapshot that another member contradicts shows only that its source is corrupt.
     boolean showsDifferentHistory() throws IOException, InterruptedException {
         var report = download.verify(snapshot);
+        return differsFromLineage(report) && compare(report).mismatches().isEmpty();
+    }
+
+    private boolean differsFromLineage(SnapshotReport report)
+            throws IOException, InterruptedException {
         var newest = DataLossHeuristics.newest(prior.earlier(), prior.trusted());
         if (report.revision() < prior.lastRevision() || detectRollback(report).isPresent()) {
             return true;

@@ -15,7 +15,9 @@ import java.util.Objects;
 /// first use, and deleted when it is closed or a signal terminates the process.
 public final class TemporaryDirectory implements AutoCloseable {
     /// The disk may be shared with a running etcd, so it is never filled.
-    private static final long RESERVE_BYTES = 64L << 20;
+    private static final long RESERVE_BYTES_MIN = 64L << 20;
+
+    private static final long RESERVE_BYTES_MAX = 2L << 30;
 
     private final Path directory;
     private final Thread atExit = new Thread(this::deleteAtExit, "delete-temporary-directory");
@@ -40,14 +42,15 @@ public final class TemporaryDirectory implements AutoCloseable {
     }
 
     private void requireSpace(long bytes) throws IOException {
-        long free = Files.getFileStore(directory).getUsableSpace();
-        if (free < bytes + RESERVE_BYTES) {
+        var disk = Files.getFileStore(directory);
+        long reserve = Math.clamp(disk.getTotalSpace() / 10, RESERVE_BYTES_MIN, RESERVE_BYTES_MAX);
+        if (disk.getUsableSpace() < bytes + reserve) {
             var parent = Objects.requireNonNull(directory.getParent());
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.SCRATCH_SPACE,
                     "not enough space in %s: a copy of the snapshot would leave less than %s free"
-                            .formatted(parent, Text.size(RESERVE_BYTES)),
+                            .formatted(parent, Text.size(reserve)),
                     "Nothing was changed.",
                     "free up space in " + parent);
         }

@@ -4,6 +4,7 @@ import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 
@@ -55,7 +56,11 @@ public final class EtcdDiscovery {
                 if (process.isManaged()) {
                     continue;
                 }
-                if (process.sharesNetwork()) {
+                if (!process.hasTrustedOwner()) {
+                    notes.add(
+                            "ignored etcd process %d, which belongs to another user's login account"
+                                    .formatted(process.pid()));
+                } else if (process.sharesNetwork()) {
                     found.add(fromProcess(process));
                 } else {
                     notes.add(
@@ -93,10 +98,11 @@ public final class EtcdDiscovery {
         return new Found(chosen.spec(), chosen.source(), notes);
     }
 
-    /// Returns the directories that contain the executables of the running etcd processes. A
-    /// directory below `/proc` is valid only while that process runs.
-    public List<Path> runningBinaries() {
+    /// Returns the directories that contain the executables of the etcd processes that serve these
+    /// ports on this machine. A directory below `/proc` is valid only while that process runs.
+    public List<Path> runningBinaries(List<Integer> ports) {
         return RunningEtcd.list(root).stream()
+                .filter(process -> process.listensOn(ports))
                 .flatMap(process -> process.binaryDirectory().stream())
                 .distinct()
                 .toList();
@@ -148,11 +154,17 @@ public final class EtcdDiscovery {
     private static String flags(ExternalSpec spec) {
         return "--endpoints "
                 + spec.endpoints().getFirst()
-                + spec.caFile().map(file -> " --cacert " + file).orElse("")
+                + spec.caFile()
+                        .map(file -> " --cacert " + ShellText.quoted(file.toString()))
+                        .orElse("")
                 + spec.client()
                         .map(client ->
-                                " --cert %s --key %s"
-                                        .formatted(client.certFile(), client.keyFile()))
+                                ShellText.arguments(
+                                        List.of(
+                                                "--cert",
+                                                client.certFile().toString(),
+                                                "--key",
+                                                client.keyFile().toString())))
                         .orElse("");
     }
 

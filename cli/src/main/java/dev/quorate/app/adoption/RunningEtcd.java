@@ -1,14 +1,17 @@
 package dev.quorate.app.adoption;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// An etcd server process, as `/proc` shows it.
@@ -16,6 +19,11 @@ import java.util.stream.Stream;
 /// @param root the directory that contains `proc`
 /// @param command the executable and its arguments
 record RunningEtcd(Path root, long pid, List<String> command) {
+    /// `UID_MIN` in login.defs(5).
+    private static final long FIRST_LOGIN_UID = 1000;
+
+    private static final Pattern UID = Pattern.compile("(?m)^Uid:\\s+(\\d+)");
+
     /// Lists the etcd servers, in the order of their pids.
     static List<RunningEtcd> list(Path root) {
         try (var entries = Files.list(root.resolve("proc"))) {
@@ -59,6 +67,55 @@ record RunningEtcd(Path root, long pid, List<String> command) {
                 .get("data-dir")
                 .filter(data -> Files.exists(inside(Path.of(data + ".quorate.json"))))
                 .isPresent();
+    }
+
+    /// Returns whether root, a system account or the current user runs this process. Any user can
+    /// start a process named `etcd`.
+    boolean hasTrustedOwner() throws IOException {
+        var uid = uid(proc("status"));
+        return uid < FIRST_LOGIN_UID || uid == uid(Path.of("/proc/self/status"));
+    }
+
+    /// Reads the real user ID. The owner of `/proc/PID` can be root for any process.
+    private static long uid(Path status) throws IOException {
+        var line = UID.matcher(Files.readString(status, StandardCharsets.ISO_8859_1));
+        return line.find() ? Long.parseLong(line.group(1)) : Long.MAX_VALUE;
+    }
+
+    /// Returns whether this process owns a listening socket on one of these ports of this machine.
+    boolean listensOn(List<Integer> ports) {
+        try (var descriptors = Files.list(proc("fd"))) {
+            var sockets = new HashSet<String>();
+            for (var table :
+                    Stream.of("tcp", "tcp6")
+                            .map(Path.of("/proc/self/net")::resolve)
+                            .filter(Files::exists)
+                            .toList()) {
+                // The fields are described in the kernel's
+                // Documentation/networking/proc_net_tcp.rst.
+                Files.readAllLines(table).stream()
+                        .map(line -> line.strip().split(" +", -1))
+                        .filter(fields ->
+                                fields[3].equals("0A")
+                                        && ports.stream()
+                                                .anyMatch(port ->
+                                                        fields[1].endsWith(
+                                                                ":%04X".formatted(port))))
+                        .forEach(fields -> sockets.add("socket:[%s]".formatted(fields[9])));
+            }
+            return descriptors.anyMatch(descriptor -> sockets.contains(target(descriptor)))
+                    && hasTrustedOwner();
+        } catch (IOException | UncheckedIOException exited) {
+            return false;
+        }
+    }
+
+    private static String target(Path link) {
+        try {
+            return Files.readSymbolicLink(link).toString();
+        } catch (IOException closed) {
+            return "";
+        }
     }
 
     /// Returns whether the addresses of this process mean the same here.

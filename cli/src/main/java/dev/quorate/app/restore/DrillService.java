@@ -14,6 +14,7 @@ import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.RestorePlan;
@@ -101,7 +102,9 @@ public record DrillService(AppContext app, BackupScope scope) {
         try {
             return installed.isPresent() ? installed.get() : source.of(plan.version());
         } catch (OperatorException unavailable) {
-            for (var directory : new EtcdDiscovery(Path.of("/")).runningBinaries()) {
+            var ports =
+                    scope.cluster().orElseThrow().endpoints().stream().map(Endpoint::port).toList();
+            for (var directory : new EtcdDiscovery(Path.of("/")).runningBinaries(ports)) {
                 var copied = releases.importRunning(plan.version(), directory);
                 if (copied.isPresent()) {
                     return copied.get();

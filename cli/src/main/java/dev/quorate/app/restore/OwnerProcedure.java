@@ -111,16 +111,18 @@ record OwnerProcedure(Installation installation, List<KnownMembers.Member> membe
                 new Step(
                         "On every control plane node, copy `%1$s` out of the running etcd container. If etcd is not running, take `%1$s` from an etcd release of the same minor version instead:"
                                 .formatted(tool()),
-                        "cp /proc/$(pgrep -xo etcd)/root/usr/local/bin/%1$s /usr/local/bin/%1$s"
-                                .formatted(tool())));
+                        "for fd in /proc/[0-9]*/fd/*; do",
+                        "    if [ \"$fd\" -ef /var/lib/etcd/member/snap/db ]; then cp \"${fd%%/fd/*}/root/usr/local/bin/%s\" /usr/local/bin/; fi"
+                                .formatted(tool()),
+                        "done"));
         steps.add(
                 new Step(
                         "On every node, stop the control plane. Leave no copy of a manifest in `%s`, because the kubelet would run it:"
                                 .formatted(MANIFESTS),
                         "mkdir -p " + STOPPED,
                         "(cd %s && mv %s %s/)".formatted(MANIFESTS, STATIC_PODS, STOPPED),
-                        "while pgrep -x 'etcd|kube-apiserver|kube-controller|kube-scheduler'"
-                                + " >/dev/null; do sleep 1; done"));
+                        "while pgrep -x 'kube-apiserver|kube-controller|kube-scheduler' >/dev/null;"
+                                + " do sleep 1; done"));
         steps.addAll(installData());
         steps.add(
                 new Step(
@@ -168,6 +170,9 @@ record OwnerProcedure(Installation installation, List<KnownMembers.Member> membe
                                 "On the node of member %s. Change `DATA` if its `--data-dir` differs:"
                                         .formatted(member.name()),
                                 "DATA=" + dataDir,
+                                "{ [ ! -e \"$DATA/member/snap/db\" ] || flock -w 60"
+                                        + " \"$DATA/member/snap/db\" true || { echo etcd is still"
+                                        + " running; false; }; } &&",
                                 "%s snapshot restore %s --data-dir \"$DATA/restored-%s\" \\"
                                         .formatted(tool(), SNAPSHOT, unique),
                                 "    --name %s --initial-advertise-peer-urls %s \\"

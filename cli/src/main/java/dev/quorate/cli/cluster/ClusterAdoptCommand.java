@@ -5,8 +5,12 @@ import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.value.AgeRecipient;
 import dev.quorate.manager.spec.value.DnsLabel;
+
+import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -17,6 +21,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Implements `quorate cluster adopt`.
 @Command(
@@ -51,6 +56,14 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             description = "Encrypt backups for this public key from age-keygen. Can be repeated.")
     private List<String> recipients = List.of();
 
+    @Option(
+            names = "--installation",
+            paramLabel = "KIND",
+            description =
+                    "kubeadm, kubespray, k3s, rke2, debian or other. Selects the restore procedure"
+                            + " in the runbook (default: as discovered, or other).")
+    private @Nullable String installation;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<String> keys;
@@ -63,10 +76,24 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         var address = store.address(spec.commandLine());
         var service = new AdoptionService(app());
         var resolved = connection.resolve(app().variables(), service.passwordFile(name));
+        var found = resolved.spec();
+        var kind =
+                installation == null
+                        ? found.installation()
+                        : Stream.of(Installation.values())
+                                .filter(each -> each.label().equals(installation))
+                                .findFirst()
+                                .orElseThrow(() ->
+                                        usageError(
+                                                "--installation must be kubeadm, kubespray, k3s,"
+                                                        + " rke2, debian or other"));
+        var external =
+                new ExternalSpec(
+                        found.endpoints(), found.caFile(), found.client(), found.login(), kind);
         print(resolved);
         return new AdoptionFlow(service, terminal(), change, output.format, caller())
                 .adopt(
-                        AdoptionService.spec(name, resolved.spec(), address, keys),
+                        AdoptionService.spec(name, external, address, keys),
                         resolved.password(),
                         true);
     }

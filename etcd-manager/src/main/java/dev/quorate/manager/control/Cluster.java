@@ -19,6 +19,7 @@ import dev.quorate.manager.observe.ExpectedOwner;
 import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.ClusterHistory;
@@ -211,14 +212,20 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /// Returns the client endpoints to try, without contacting the cluster. Some may be down or
-    /// unused.
-    public List<Endpoint> endpoints() throws IOException {
-        return external.isEmpty()
-                ? spec().hosts().stream().map(Observer::endpoint).toList()
-                : ExternalObserver.trusted(external.get().endpoints(), knownMembers())
-                        .map(Endpoint::of)
+    /// Returns the client endpoints to try. Some may be down or unused. An external cluster is
+    /// observed first, because another etcd may have taken over an address.
+    public List<Endpoint> endpoints() throws IOException, InterruptedException {
+        if (external.isEmpty()) {
+            return spec().hosts().stream().map(Observer::endpoint).toList();
+        }
+        var responding =
+                observe(ProbeTimeout.NORMAL).voters().stream()
+                        .filter(member -> member.answered().isPresent())
+                        .map(MemberView::endpoint)
                         .toList();
+        return responding.isEmpty()
+                ? external.get().endpoints().stream().map(Endpoint::of).toList()
+                : responding;
     }
 
     /// Returns the members of an external cluster as last observed.

@@ -8,6 +8,7 @@ import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,14 +33,34 @@ import java.util.stream.Stream;
 public record ExternalObserver(Etcd etcd, List<URI> seeds, InstantSource clock, FanOut fanOut) {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalObserver.class);
 
+    private static final Duration FORMER_PERIOD = Duration.ofDays(1);
+
     /// @param deadline the timeout for each call to a member
     public ClusterView observe(KnownMembers known, Duration deadline) throws InterruptedException {
-        var trusted = probe(trusted(seeds, known), deadline);
-        var clusterId = clusterId(trusted, known);
+        var trusted = preferredFirst(probe(trusted(known), deadline), known);
+        var clusterId =
+                trusted.getFirst().answered().map(Answered::clusterId).orElse(known.clusterId());
         var endpoints = new ArrayList<>(ofCluster(trusted, clusterId));
         var membership = membership(endpoints, deadline);
         if (membership.isEmpty()) {
             return new ClusterView(clock.instant(), membership, List.of(), List.of(), endpoints);
+        }
+        var leader = trusted.getFirst().answered().flatMap(Answered::leader);
+        for (var i = 0; i < endpoints.size(); i++) {
+            var at = endpoints.get(i);
+            if (at.probe() instanceof Answered status
+                    && status.linearizable()
+                    && !status.leader().equals(leader)
+                    && membership(List.of(at), deadline)
+                            .filter(own -> !own.members().equals(membership.get().members()))
+                            .isPresent()) {
+                endpoints.set(
+                        i,
+                        new EndpointView(
+                                at.url(),
+                                new NoResponse(
+                                        at.url() + " serves a separate cluster with the same ID")));
+            }
         }
         var untried =
                 membership.get().members().stream()
@@ -55,9 +76,12 @@ public record ExternalObserver(Etcd etcd, List<URI> seeds, InstantSource clock, 
     }
 
     /// Returns the seeds, followed by the URLs at which members have responded before.
-    public static Stream<URI> trusted(List<URI> seeds, KnownMembers known) {
-        var earlier = known.members().stream().flatMap(member -> member.endpoint().stream());
-        return Stream.concat(seeds.stream(), earlier.map(URI::create)).distinct();
+    private Stream<URI> trusted(KnownMembers known) {
+        var earlier =
+                Stream.concat(
+                        known.members().stream().flatMap(member -> member.endpoint().stream()),
+                        known.former().stream().map(KnownMembers.Former::endpoint));
+        return Stream.concat(seeds.stream(), earlier.map(URI::create));
     }
 
     /// Returns the record for the next observation. It changes only with a confirmed member list.
@@ -71,8 +95,27 @@ public record ExternalObserver(Etcd etcd, List<URI> seeds, InstantSource clock, 
                                 list.clusterId(),
                                 view.members().stream()
                                         .map(member -> known(member, known))
-                                        .toList()))
+                                        .toList(),
+                                former(known, view)))
                 .orElse(known);
+    }
+
+    private List<KnownMembers.Former> former(KnownMembers known, ClusterView view) {
+        var now = clock.instant();
+        var former =
+                new ArrayList<>(
+                        known.former().stream().filter(old -> old.until().isAfter(now)).toList());
+        var gone =
+                known.members().stream()
+                        .filter(old -> view.member(MemberId.parse(old.id())).isEmpty())
+                        .toList();
+        if (2 * gone.size() > known.members().size()) {
+            gone.stream()
+                    .flatMap(old -> old.endpoint().stream())
+                    .forEach(url ->
+                            former.add(new KnownMembers.Former(url, now.plus(FORMER_PERIOD))));
+        }
+        return former;
     }
 
     private static KnownMembers.Member known(MemberView seen, KnownMembers known) {
@@ -114,17 +157,30 @@ public record ExternalObserver(Etcd etcd, List<URI> seeds, InstantSource clock, 
         }
     }
 
-    /// Chooses the cluster to follow if the endpoints disagree, as during a restore, or after a
-    /// member with an empty data directory has started a cluster of its own. A cluster with quorum
-    /// wins, then the one that was followed before.
-    private static long clusterId(List<EndpointView> endpoints, KnownMembers known) {
+    /// Puts the cluster to follow first. The endpoints can disagree during a restore, or after a
+    /// member with an empty data directory has started a cluster of its own, even with the same ID.
+    /// Quorum decides, then the number of members that follow one leader, then the earlier cluster
+    /// ID.
+    private static List<EndpointView> preferredFirst(
+            List<EndpointView> endpoints, KnownMembers known) {
+        var answers = endpoints.stream().flatMap(at -> at.answered().stream()).toList();
+        var preferred =
+                Comparator.comparing(Answered::linearizable)
+                        .thenComparingLong(status ->
+                                answers.stream()
+                                        .filter(other ->
+                                                other.clusterId() == status.clusterId()
+                                                        && other.leader().equals(status.leader()))
+                                        .map(Answered::member)
+                                        .distinct()
+                                        .count())
+                        .thenComparing(status -> status.clusterId() == known.clusterId());
         return endpoints.stream()
-                .flatMap(at -> at.answered().stream())
-                .max(
-                        Comparator.comparing(Answered::linearizable)
-                                .thenComparing(status -> status.clusterId() == known.clusterId()))
-                .map(Answered::clusterId)
-                .orElse(known.clusterId());
+                .sorted(
+                        Comparator.comparing(
+                                (EndpointView at) -> at.answered().orElse(null),
+                                Comparator.nullsLast(preferred.reversed())))
+                .toList();
     }
 
     private static List<EndpointView> ofCluster(List<EndpointView> endpoints, long clusterId) {
@@ -158,14 +214,21 @@ public record ExternalObserver(Etcd etcd, List<URI> seeds, InstantSource clock, 
     }
 
     /// Returns the advertised URLs that have the scheme of the seeds, so that credentials meant for
-    /// TLS are never sent in plain text.
+    /// TLS are never sent in plain text. A remote member's loopback address would lead to any local
+    /// user's process.
     private Stream<URI> advertised(Member member) {
         return member.clientUrls().stream()
                 .flatMap(ExternalObserver::parse)
                 .filter(url ->
                         seeds.getFirst().getScheme().equals(url.getScheme())
                                 && url.getHost() != null
-                                && url.getPort() > 0);
+                                && url.getPort() > 0)
+                .filter(url ->
+                        !isLoopback(url) || seeds.stream().anyMatch(ExternalObserver::isLoopback));
+    }
+
+    private static boolean isLoopback(URI url) {
+        return url.getHost().matches("localhost|127\\..*|0\\.0\\.0\\.0|\\[::1?]");
     }
 
     private static Stream<URI> parse(String url) {

@@ -3,6 +3,7 @@ package dev.quorate.manager.observe;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.net.URI;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,15 +11,24 @@ import java.util.Optional;
 /// members behind the spec's endpoints were removed, and name them while the cluster is down.
 ///
 /// @param seeds the endpoints in the spec at that time; the record does not apply to other ones
-public record KnownMembers(int format, List<String> seeds, long clusterId, List<Member> members) {
+public record KnownMembers(
+        int format, List<String> seeds, long clusterId, List<Member> members, List<Former> former) {
     static final int FORMAT = 1;
 
-    public static final KnownMembers NONE = new KnownMembers(FORMAT, List.of(), 0, List.of());
+    public static final KnownMembers NONE =
+            new KnownMembers(FORMAT, List.of(), 0, List.of(), List.of());
 
     public KnownMembers {
         seeds = List.copyOf(seeds);
         members = List.copyOf(members);
+        former = List.copyOf(former);
     }
+
+    /// The endpoint of a member that disappeared together with most others. Those may be the real
+    /// cluster, and only briefly down.
+    ///
+    /// @param until the time after which the endpoint is no longer probed
+    public record Former(String endpoint, Instant until) {}
 
     /// @param endpoint the URL at which the member last responded; empty if it never has
     /// @param version the etcd version that the member last reported

@@ -60,20 +60,21 @@ final class ChainWarnings {
         catalog.window().newest().stream()
                 .dropWhile(range -> !range.lineage().equals(chain.lineage()))
                 .skip(1)
+                .filter(before -> keys < lastKeys(catalog, before) / 2)
                 .findFirst()
-                .ifPresent(before -> {
-                    var keysBefore = catalog.usable(before.lineage()).getLast().manifest().keys();
-                    if (keys < keysBefore / 2) {
+                .ifPresent(before ->
                         warnings.add(
                                 "The cluster was restored or re-created, and this backup has only %s. It had %d before. To restore the data as of %s, use --to-revision %s@%d."
                                         .formatted(
                                                 Text.count(keys, "key"),
-                                                keysBefore,
+                                                lastKeys(catalog, before),
                                                 Text.time(before.until()),
                                                 before.lineage(),
-                                                before.last()));
-                    }
-                });
+                                                before.last())));
+    }
+
+    private static long lastKeys(RestorableCatalog catalog, Range range) {
+        return catalog.usable(range.lineage()).getLast().manifest().keys();
     }
 
     private static void rolledBack(

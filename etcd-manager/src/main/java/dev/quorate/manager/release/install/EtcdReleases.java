@@ -18,9 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +32,11 @@ import java.util.Optional;
 /// packages. Releases for another platform come only from the cache, the official archive or Go
 /// modules.
 public final class EtcdReleases {
+    /// The write permission of group and others, which a symbolic link always has.
+    private static final int OTHERS_WRITE = 0022;
+
+    private static final int STICKY = 01000;
+
     private final Machine machine;
     private final Platform platform;
     private final Clock clock;
@@ -168,7 +172,7 @@ public final class EtcdReleases {
             throws InterruptedException {
         try {
             for (var binary : EtcdBinary.of(wanted)) {
-                if (!trusted(directory) || !trusted(directory.resolve(binary.fileName()))) {
+                if (!trusted(directory.resolve(binary.fileName()))) {
                     return Optional.empty();
                 }
             }
@@ -186,10 +190,21 @@ public final class EtcdReleases {
         }
     }
 
-    private boolean trusted(Path path) throws IOException {
-        var attributes = Files.readAttributes(path, PosixFileAttributes.class);
-        return List.of("root", machine.userName()).contains(attributes.owner().getName())
-                && !attributes.permissions().contains(PosixFilePermission.OTHERS_WRITE);
+    /// Checks a file and the directories above it, up to the root of its container. Others cannot
+    /// replace an entry of a sticky directory such as `/tmp`.
+    private boolean trusted(Path file) throws IOException {
+        for (var path = file;
+                path != null && !path.toString().matches("/proc/\\d+/root");
+                path = path.getParent()) {
+            int mode = (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
+            var writable = (mode & OTHERS_WRITE) != 0 && (mode & STICKY) == 0;
+            if (writable
+                    || !List.of("root", machine.userName())
+                            .contains(Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static boolean sameMinor(EtcdVersion one, EtcdVersion other) {
