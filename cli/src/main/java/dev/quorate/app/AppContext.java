@@ -8,6 +8,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.PortChooser;
@@ -76,8 +77,14 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
 
     public EtcdBinaries binaries(EtcdVersion version, ProgressListener listener)
             throws IOException, InterruptedException {
+        return binaries(version, machine().platform(), listener);
+    }
+
+    /// Finds or installs the binaries for a server.
+    public EtcdBinaries binaries(EtcdVersion version, Platform platform, ProgressListener listener)
+            throws IOException, InterruptedException {
         try (var progress = new InstallProgress(listener)) {
-            return releases().obtain(version, progress);
+            return releases().obtain(version, platform, progress);
         }
     }
 

@@ -51,6 +51,9 @@ import dev.quorate.cli.cluster.OpsShowCommand;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.demo.DemoCommand;
+import dev.quorate.cli.host.HostCheckCommand;
+import dev.quorate.cli.host.HostCommand;
+import dev.quorate.cli.host.HostTrustCommand;
 import dev.quorate.cli.member.MemberAddCommand;
 import dev.quorate.cli.member.MemberCommand;
 import dev.quorate.cli.member.MemberListCommand;
@@ -102,6 +105,11 @@ final class Commands {
                     QuorateCommand::new,
                     cluster(),
                     member(),
+                    new Noun(
+                            "host",
+                            HostCommand::new,
+                            new Verb("trust", HostTrustCommand::new),
+                            new Verb("check", HostCheckCommand::new)),
                     backup(),
                     restore(),
                     snapshot(),

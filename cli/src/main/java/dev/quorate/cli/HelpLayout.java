@@ -88,7 +88,7 @@ final class HelpLayout {
             Map.of(
                     "quorate",
                             List.of(
-                                    new Group("Clusters", "cluster member certs etcdctl"),
+                                    new Group("Clusters", "cluster member host certs etcdctl"),
                                     new Group("Backup and restore", "backup restore snapshot dr"),
                                     new Group("Operations", "daemon ops doctor etcd"),
                                     new Group("Help and setup", "demo completion version")),

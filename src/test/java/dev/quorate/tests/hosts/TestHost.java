@@ -30,6 +30,11 @@ public final class TestHost {
         return address;
     }
 
+    /// Returns the host's IPv6 address. It is assigned only if this machine's kernel has IPv6.
+    public String ipv6Address() {
+        return address.replaceFirst("10\\.213\\.(\\d+)\\.(\\d+)", "fd71:213:0:$1::$2");
+    }
+
     /// Runs a command as root. It does not use the network, so it works on a disconnected host.
     public CommandRun run(String command) {
         return script.run(NO_INPUT, "exec", name, command);

@@ -1,6 +1,6 @@
 package dev.quorate.app.doctor;
 
-/// The result of one check of this machine.
+/// The result of one check of a machine.
 ///
 /// @param value the measured value
 /// @param limit the expected value
@@ -9,5 +9,16 @@ public record CheckResult(
         String check, CheckStatus verdict, String value, String limit, String remedy) {
     static CheckResult ok(String check, String value, String limit) {
         return new CheckResult(check, CheckStatus.OK, value, limit, "");
+    }
+
+    /// Returns a copy with another remedy, unless the check passed.
+    CheckResult withRemedy(String fix) {
+        return verdict == CheckStatus.OK
+                ? this
+                : new CheckResult(check, verdict, value, limit, fix);
+    }
+
+    CheckResult withVerdict(CheckStatus status) {
+        return new CheckResult(check, status, value, limit, remedy);
     }
 }

@@ -1,4 +1,5 @@
-/// Checks whether this machine can run etcd clusters.
+/// Checks whether this machine and servers can run etcd clusters, and records the host keys of
+/// servers.
 @NullMarked
 package dev.quorate.app.doctor;
 

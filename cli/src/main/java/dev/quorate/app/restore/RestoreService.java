@@ -9,6 +9,8 @@ import dev.quorate.app.OperationLock;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.doctor.ServerCheck;
+import dev.quorate.app.doctor.Servers;
 import dev.quorate.app.restore.RestorePlanner.Unfinished;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.app.restore.RestoreRequest.ToFile;
@@ -141,6 +143,8 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
                 begun.isPresent()
                         ? begun.get().spec()
                         : planner.spec(cluster, sourceSpec, plan, progress);
+        new ServerCheck(app, new Servers(spec, cluster.specFile().orElse(null)))
+                .requireForNewCluster(progress);
         var preview =
                 describe(
                         request,

@@ -65,6 +65,11 @@ public final class ClusterApplyCommand extends ChangeCommand {
         }
     }
 
+    @Override
+    protected @Nullable Path specFile() {
+        return file;
+    }
+
     static void printDrift(
             Terminal terminal, String cluster, List<ClusterService.FlagDrift> drift) {
         for (var each : drift) {

@@ -3,6 +3,8 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.cluster.ClusterCreator;
+import dev.quorate.app.doctor.ServerCheck;
+import dev.quorate.app.doctor.Servers;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.option.EtcdVersionOption;
@@ -82,6 +84,8 @@ public final class ClusterCreateCommand extends ChangeCommand {
         }
         var name = request.name();
         var plan = creator.plan(request, change.lockTimeout(), terminal);
+        new ServerCheck(app(), new Servers(plan.spec(), source.file))
+                .requireForNewCluster(terminal);
         if (change.dryRun) {
             var dryRun = creator.dryRun(plan);
             var summary =

@@ -5,14 +5,19 @@ import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.PauseService;
+import dev.quorate.app.doctor.ServerCheck;
+import dev.quorate.app.doctor.Servers;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 
+import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
+import java.nio.file.Path;
 
 /// The base class of commands that show a plan, ask for confirmation and then change a cluster.
 public abstract class ChangeCommand extends BaseCommand {
@@ -38,12 +43,19 @@ public abstract class ChangeCommand extends BaseCommand {
         return () -> terminal().confirm(change, question);
     }
 
+    /// Returns the file that the plan's spec was read from, or null for the stored spec.
+    protected @Nullable Path specFile() {
+        return null;
+    }
+
     /// Shows a plan and, unless this is a dry run, confirms and applies it.
     ///
     /// @param outcome the start of the result line, such as `Member prod-2 replaced`
     protected final int execute(ChangePlan plan, Confirmation confirmation, String outcome)
             throws IOException, InterruptedException {
         var terminal = terminal();
+        new ServerCheck(app(), new Servers(plan.desired(), specFile()))
+                .requireFor(plan.preview(), terminal);
         if (change.dryRun) {
             PlanView.printDryRun(terminal, plan, output.format);
             return ExitCode.DONE;

@@ -37,8 +37,8 @@ public final class SshConnection {
     private static final String COMMAND =
             "sh -c 'echo "
                     + LOGGED_IN
-                    + " >&2; read -r loader || exit; [ \"$(id -u)\" = 0 ] || set -- sudo -n;"
-                    + " exec \"$@\" sh -c \"$loader\"'";
+                    + " >&2; read -r loader || exit; [ \"$(id -u)\" = 0 ] || set -- sudo -n; exec"
+                    + " \"$@\" sh -c \"$loader\"'";
 
     /// Reads the number of arguments, the arguments and the script, one per line. A truncated
     /// script does not run.
@@ -60,12 +60,20 @@ public final class SshConnection {
 
     private final SshTarget target;
     private final Path stateRoot;
+    private final SshFailures failures;
 
     /// The exit code and output of a script.
     public record Result(int exitCode, String out, String err) {}
 
     /// Does not connect yet.
     public SshConnection(HostSpec host, Path stateRoot) {
+        this(host, stateRoot, "");
+    }
+
+    /// @param specOption selects the host's spec in the `quorate host trust` command of a remedy,
+    ///   such as `-c prod`
+    public SshConnection(HostSpec host, Path stateRoot, String specOption) {
+        this.failures = new SshFailures(host.ssh().orElseThrow(), host.name(), specOption);
         this.target = host.ssh().orElseThrow();
         this.stateRoot = stateRoot.toAbsolutePath();
     }
@@ -73,6 +81,10 @@ public final class SshConnection {
     /// Returns the file in which this host's key is recorded.
     public Path knownHosts() {
         return target.knownHosts().orElse(stateRoot.resolve("known_hosts"));
+    }
+
+    String destination() {
+        return target.host();
     }
 
     /// Returns the options of `ssh`, without the program, the destination and connection sharing.
@@ -129,7 +141,7 @@ public final class SshConnection {
     /// @throws SshException for any other failure to run the script to its end
     public Result run(String script, List<String> arguments, InputStream payload, Duration deadline)
             throws IOException, InterruptedException {
-        var failures = new SshFailures(target);
+
         var begun = System.nanoTime();
         Process process;
         try {

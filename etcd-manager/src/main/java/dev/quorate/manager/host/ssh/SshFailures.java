@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.SshTarget;
 
 import java.io.IOException;
@@ -12,13 +11,16 @@ import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
 /// Turns the debug log of a failed `ssh` into an exception. Only a silent machine gives a
 /// [ConnectException].
-record SshFailures(SshTarget target) {
+record SshFailures(SshTarget target, String host, String specOption) {
+    SshFailures(SshTarget target) {
+        this(target, target.host(), "");
+    }
+
     private static final String UNCHANGED = "The command did not run on the host.";
     private static final String UNKNOWN =
             "The command may have taken effect on the host, or may still do so. It is safe to run"
@@ -122,10 +124,7 @@ record SshFailures(SshTarget target) {
     private SshException hostKey(String log) {
         var offered = OFFERED.matcher(log);
         var fingerprint = offered.find() ? offered.group(1) : "unknown";
-        var trust =
-                "quorate host trust "
-                        + target.host()
-                        + target.port().map(port -> " --port " + port).orElse("");
+        var trust = ("quorate host trust " + specOption).strip();
         var recorded = RECORDED.matcher(log);
         return recorded.find()
                 ? failure(
@@ -139,6 +138,8 @@ record SshFailures(SshTarget target) {
                                         recorded.group(2),
                                         fingerprint),
                         trust
+                                + " --replace "
+                                + host
                                 + "  # only if the host was reinstalled; otherwise the connection"
                                 + " may be intercepted")
                 : failure(
@@ -153,16 +154,7 @@ record SshFailures(SshTarget target) {
                     KEY.matcher(
                             Files.readAllLines(Path.of(file), StandardCharsets.ISO_8859_1)
                                     .get(line - 1));
-            return key.find()
-                    ? "SHA256:"
-                            + Base64.getEncoder()
-                                    .withoutPadding()
-                                    .encodeToString(
-                                            Sha256.newDigest()
-                                                    .digest(
-                                                            Base64.getDecoder()
-                                                                    .decode(key.group(1))))
-                    : "unknown";
+            return key.find() ? HostKey.fingerprint(key.group(1)) : "unknown";
         } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException _) {
             return "unknown";
         }

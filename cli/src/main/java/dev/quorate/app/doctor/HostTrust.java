@@ -1,0 +1,173 @@
+package dev.quorate.app.doctor;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.manager.host.ssh.HostKey;
+import dev.quorate.manager.host.ssh.SshException;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.spec.HostSpec;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Reads the SSH host keys of servers and records them as trusted.
+public record HostTrust(AppContext app, Servers servers) {
+    /// How the key that a host presents compares with the recorded keys.
+    public enum Status {
+        TRUSTED,
+        NEW,
+        CHANGED,
+        UNREACHABLE
+    }
+
+    /// The key of one host.
+    ///
+    /// @param file where the key is recorded
+    /// @param problem why the host cannot be used yet
+    public record Item(
+            String host,
+            Status status,
+            Optional<String> type,
+            Optional<String> fingerprint,
+            String file,
+            Optional<String> problem,
+            @JsonIgnore Optional<HostKey> key,
+            @JsonIgnore String remedy) {}
+
+    /// Reads the keys of all hosts. Changes nothing.
+    ///
+    /// @param replace the hosts whose changed key may be replaced
+    /// @throws OperatorException if the key of another host has changed
+    public List<Item> scan(List<String> replace) {
+        var hosts = servers.hosts();
+        var names = hosts.stream().map(HostSpec::name).toList();
+        for (var name : replace) {
+            if (!names.contains(name)) {
+                throw new OperatorException(
+                        Failure.NOT_FOUND,
+                        ErrorCode.NO_SUCH_HOST,
+                        "the spec has no server \"%s\"".formatted(name),
+                        "Nothing was changed.",
+                        "choose one of " + String.join(", ", names));
+            }
+        }
+        var items = FanOut.threads(hosts.size()).map(hosts, this::scan);
+        var changed = items.stream().filter(item -> item.status() == Status.CHANGED).toList();
+        if (changed.stream().anyMatch(item -> !replace.contains(item.host()))) {
+            var options =
+                    changed.stream()
+                            .map(item -> " --replace " + item.host())
+                            .collect(Collectors.joining());
+            throw new OperatorException(
+                    Failure.HOST_ACCESS,
+                    ErrorCode.SSH_HOST_KEY_CHANGED,
+                    problems(changed),
+                    "No key was recorded.",
+                    "quorate host trust %s%s  # only after a reinstallation; otherwise the connection may be intercepted"
+                            .formatted(servers.option(), options));
+        }
+        return items;
+    }
+
+    private Item scan(HostSpec host) {
+        var connection = servers.connect(app, host);
+        var file = connection.knownHosts().toString();
+        try {
+            var offer = HostKey.offeredBy(connection);
+            var status =
+                    offer.refusal()
+                            .map(refusal ->
+                                    refusal.code() == ErrorCode.SSH_HOST_KEY_CHANGED
+                                            ? Status.CHANGED
+                                            : Status.NEW)
+                            .orElse(Status.TRUSTED);
+            return new Item(
+                    host.name(),
+                    status,
+                    Optional.of(offer.type()),
+                    Optional.of(offer.fingerprint()),
+                    file,
+                    offer.refusal().map(OperatorException::problem),
+                    Optional.of(offer),
+                    "");
+        } catch (IOException | InterruptedException e) {
+            if (e instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            }
+            var remedy =
+                    e instanceof SshException known
+                            ? known.error().remedy()
+                            : "start %s, or correct its address in the spec".formatted(host.name());
+            return new Item(
+                    host.name(),
+                    Status.UNREACHABLE,
+                    Optional.empty(),
+                    Optional.empty(),
+                    file,
+                    Optional.of(String.valueOf(e.getMessage())),
+                    Optional.empty(),
+                    remedy);
+        }
+    }
+
+    /// Returns the keys that [#record] would add.
+    public static List<Item> pending(List<Item> items) {
+        return items.stream()
+                .filter(item -> item.status() == Status.NEW || item.status() == Status.CHANGED)
+                .toList();
+    }
+
+    /// Records exactly the keys that were shown, and returns the items with their new status.
+    public List<Item> record(List<Item> items) throws IOException, InterruptedException {
+        var results = new ArrayList<>(items);
+        for (var item : pending(items)) {
+            item.key().orElseThrow().recordIn(Path.of(item.file()));
+            results.set(
+                    items.indexOf(item),
+                    new Item(
+                            item.host(),
+                            Status.TRUSTED,
+                            item.type(),
+                            item.fingerprint(),
+                            item.file(),
+                            Optional.empty(),
+                            item.key(),
+                            ""));
+        }
+        return results;
+    }
+
+    /// Returns the error for the hosts whose key could not be read, if there are any.
+    public static Optional<OperatorException> unreachable(List<Item> items) {
+        var missed = items.stream().filter(item -> item.status() == Status.UNREACHABLE).toList();
+        return missed.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new OperatorException(
+                                Failure.HOST_ACCESS,
+                                ErrorCode.HOST_UNREACHABLE,
+                                problems(missed),
+                                "No key was recorded for %s."
+                                        .formatted(
+                                                String.join(
+                                                        ", ",
+                                                        missed.stream().map(Item::host).toList())),
+                                missed.stream()
+                                        .map(Item::remedy)
+                                        .collect(Collectors.joining("\n"))));
+    }
+
+    private static String problems(List<Item> items) {
+        return items.stream()
+                .map(item -> "host %s: %s".formatted(item.host(), item.problem().orElseThrow()))
+                .collect(Collectors.joining("\n"));
+    }
+}

@@ -1,0 +1,230 @@
+package dev.quorate.app.doctor;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.HostSpec;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/// Checks whether the servers of a spec can run members. Makes no lasting changes.
+public record ServerCheck(AppContext app, Servers servers) {
+    private static final int THREADS_MAX = 32;
+
+    /// The result of one check of one host.
+    public record Item(String host, @JsonUnwrapped CheckResult result) {
+        /// Returns the result as one line, such as `h2: ports: 2379 is in use by etcd`.
+        public String describe() {
+            var access = List.of(ServerRules.SSH, ServerRules.SUDO).contains(result.check());
+            return host
+                    + ": "
+                    + (access
+                            ? result.value()
+                            : "%s: %s (expected: %s)"
+                                    .formatted(result.check(), result.value(), result.limit()));
+        }
+    }
+
+    /// The results of all checks, and the worst status among them.
+    public record Report(List<Item> items, CheckStatus verdict) {
+        /// Returns the results with one status.
+        public List<Item> with(CheckStatus status) {
+            return items.stream().filter(item -> item.result().verdict() == status).toList();
+        }
+
+        /// Returns whether a host could not be checked, because SSH or sudo failed.
+        public boolean accessFailed() {
+            return with(CheckStatus.FAILED).stream()
+                    .anyMatch(item ->
+                            List.of(ServerRules.SSH, ServerRules.SUDO)
+                                    .contains(item.result().check()));
+        }
+
+        /// Returns the distinct remedies of the results with one status, one per line.
+        public String remedies(CheckStatus status) {
+            return with(status).stream()
+                    .map(item -> item.result().remedy())
+                    .distinct()
+                    .collect(Collectors.joining("\n"));
+        }
+    }
+
+    /// Checks all servers, including spares.
+    public Report run() throws IOException {
+        return report(probes(host -> !host.draining(), _ -> false));
+    }
+
+    /// Checks the servers that receive the first members of a new cluster.
+    ///
+    /// @throws OperatorException if a check fails
+    public void requireForNewCluster(ProgressListener progress)
+            throws IOException, InterruptedException {
+        var first =
+                ClusterRegistry.placements(servers.spec()).stream()
+                        .map(placement -> placement.host())
+                        .toList();
+        require(probes(host -> first.contains(host.name()), _ -> false), progress);
+    }
+
+    /// Checks the servers on which a plan places a new member, and their connections to the members
+    /// that remain.
+    ///
+    /// @throws OperatorException if a check fails
+    public void requireFor(PlanPreview plan, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var receiving = new HashSet<String>();
+        var leaving = new HashSet<String>();
+        for (var proceed : plan.steps()) {
+            switch (proceed.step()) {
+                case PlanStep.AddLearner step -> receiving.add(step.host());
+                case PlanStep.PrepareHost step -> receiving.add(step.host());
+                case PlanStep.StopMember step -> leaving.add(step.host());
+                case PlanStep.QuarantineData step -> leaving.add(step.host());
+                default -> {}
+            }
+        }
+        require(
+                probes(
+                        host -> receiving.contains(host.name()),
+                        host -> !leaving.contains(host.name())),
+                progress);
+    }
+
+    private void require(List<ServerProbe> probes, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var targets = probes.stream().filter(ServerProbe::target).toList();
+        if (targets.isEmpty()) {
+            return;
+        }
+        Report report;
+        try (var _ = progress.task("Checking the hosts")) {
+            report = report(probes);
+        }
+        report.with(CheckStatus.WARNING)
+                .forEach(item -> progress.note("warning: " + Text.printable(item.describe())));
+        var failed = report.with(CheckStatus.FAILED);
+        if (!failed.isEmpty()) {
+            throw new OperatorException(
+                            report.accessFailed() ? Failure.HOST_ACCESS : Failure.REFUSED,
+                            ErrorCode.HOST_CHECK_FAILED,
+                            Text.count(failed.size(), "host check")
+                                    + " failed:"
+                                    + failed.stream()
+                                            .map(item -> "\n  " + item.describe())
+                                            .collect(Collectors.joining()),
+                            "Nothing was changed.",
+                            report.remedies(CheckStatus.FAILED))
+                    .with("checks", failed);
+        }
+        // A missing binary must not stop the operation after a learner was added.
+        for (var platform : targets.stream().map(ServerProbe::platform).distinct().toList()) {
+            if (!platform.equals(app.machine().platform())) {
+                app.binaries(servers.spec().version(), platform, progress);
+            }
+        }
+        progress.note(
+                "Checked "
+                        + String.join(
+                                ", ", targets.stream().map(probe -> probe.host().name()).toList()));
+    }
+
+    private List<ServerProbe> probes(Predicate<HostSpec> target, Predicate<HostSpec> peer) {
+        return servers.hosts().stream()
+                .filter(target.or(peer))
+                .map(host ->
+                        new ServerProbe(
+                                host,
+                                servers.connect(app, host),
+                                servers.spec().name(),
+                                target.test(host)))
+                .toList();
+    }
+
+    private Report report(List<ServerProbe> probes) throws IOException {
+        var cluster = servers.spec().name();
+        var state = app.stateDirectory().cluster(cluster);
+        var uid =
+                state.isPresent()
+                        ? Optional.of(state.get().record().uid())
+                        : Optional.<String>empty();
+        var names =
+                probes.stream()
+                        .filter(ServerProbe::named)
+                        .map(probe -> probe.host().address())
+                        .toList();
+        List<List<CheckResult>> results;
+        var targets = probes.stream().filter(ServerProbe::target).toList();
+        try {
+            each(probes, probe -> probe.measure(names));
+            // A spare or a host with a dead member must not block an operation that does not
+            // involve it.
+            var present =
+                    probes.stream()
+                            .filter(probe -> probe.failure().isEmpty())
+                            .filter(probe ->
+                                    probe.target()
+                                            || (probe.listensOn(probe.host().peerPort())
+                                                    && uid.filter(probe.one("owner")::equals)
+                                                            .isPresent()))
+                            .toList();
+            each(
+                    present,
+                    from ->
+                            from.connect(
+                                    without(present, from).stream()
+                                            .filter(to ->
+                                                    (from.target() || to.target())
+                                                            && to.listensOn(to.host().peerPort()))
+                                            .toList()));
+            results =
+                    FanOut.threads(THREADS_MAX)
+                            .map(
+                                    targets,
+                                    target ->
+                                            new ServerRules(
+                                                            target,
+                                                            without(present, target),
+                                                            cluster,
+                                                            uid)
+                                                    .results());
+        } finally {
+            each(probes, ServerProbe::finish);
+        }
+        var items = new ArrayList<Item>();
+        for (int i = 0; i < targets.size(); i++) {
+            var host = targets.get(i).host().name();
+            results.get(i).forEach(result -> items.add(new Item(host, result)));
+        }
+        return new Report(items, CheckStatus.worst(items.stream().map(Item::result).toList()));
+    }
+
+    private static List<ServerProbe> without(List<ServerProbe> probes, ServerProbe one) {
+        return probes.stream().filter(probe -> !probe.equals(one)).toList();
+    }
+
+    private static void each(List<ServerProbe> probes, Consumer<ServerProbe> action) {
+        FanOut.threads(THREADS_MAX)
+                .map(
+                        probes,
+                        probe -> {
+                            action.accept(probe);
+                            return probe;
+                        });
+    }
+}

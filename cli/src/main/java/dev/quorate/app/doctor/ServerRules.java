@@ -1,0 +1,371 @@
+package dev.quorate.app.doctor;
+
+import static dev.quorate.app.doctor.CheckStatus.FAILED;
+import static dev.quorate.app.doctor.CheckStatus.WARNING;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Text;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.host.ssh.SshException;
+import dev.quorate.manager.release.IoErrorText;
+import dev.quorate.manager.release.Platform;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// Compares the facts of one server with the requirements for a member.
+///
+/// @param others the other hosts that responded
+/// @param clusterUid empty if the cluster does not exist yet
+record ServerRules(
+        ServerProbe server, List<ServerProbe> others, String cluster, Optional<String> clusterUid) {
+    static final String SSH = "ssh";
+    static final String SUDO = "sudo";
+
+    /// The version in RHEL 8.
+    private static final int SYSTEMD_MIN = 239;
+
+    /// etcd logs a warning about a peer whose clock differs by more than this.
+    private static final Duration SKEW_MAX = Duration.ofSeconds(1);
+
+    private static final int CONNECT_TIMEOUT_MILLIS = 2000;
+
+    /// The local address, port and program in a line of `ss -Hltnp`.
+    private static final Pattern SOCKET =
+            Pattern.compile(
+                    "\\S+\\s+\\d+\\s+\\d+\\s+\\[?([^\\s%\\]]+)\\S*:(\\d+)\\s+\\S+(?:\\s+users:\\(\\(\"([^\"]*).*)?");
+
+    /// Runs the checks. A check is omitted if an earlier failure makes its result meaningless.
+    List<CheckResult> results() {
+        var results = new ArrayList<>(access());
+        if (server.failure().isPresent()) {
+            return results;
+        }
+        results.addAll(List.of(systemd(), programs(), architecture()));
+        if (CheckStatus.worst(results) == FAILED) {
+            return results;
+        }
+        var network = List.of(machine(), address(), ports());
+        results.addAll(network);
+        if (CheckStatus.worst(network) != FAILED) {
+            if (server.listensOn(server.host().clientPort())) {
+                results.add(clientPort());
+            }
+            results.add(peerPort());
+        }
+        results.addAll(List.of(dataDirectory(), fileSystem(), space(), fsync(), clock()));
+        return results;
+    }
+
+    private List<CheckResult> access() {
+        var login = "key trusted, no prompt";
+        var root = "root, no password";
+        var loggedIn = CheckResult.ok(SSH, "logged in", login);
+        if (server.failure().isEmpty()) {
+            return List.of(loggedIn, CheckResult.ok(SUDO, "user " + server.one("user"), root));
+        }
+        var failure = server.failure().get();
+        var problem = String.valueOf(failure.getMessage());
+        if (!(failure instanceof SshException known)) {
+            return List.of(
+                    new CheckResult(
+                            SSH,
+                            FAILED,
+                            problem,
+                            login,
+                            "start the host, or correct its address in the spec"));
+        }
+        return known.error().code() == ErrorCode.SSH_SUDO_FAILED
+                ? List.of(
+                        loggedIn,
+                        new CheckResult(SUDO, FAILED, problem, root, known.error().remedy()))
+                : List.of(new CheckResult(SSH, FAILED, problem, login, known.error().remedy()));
+    }
+
+    private CheckResult systemd() {
+        var version = server.one("systemd");
+        return result(
+                "systemd",
+                !version.isEmpty() && Integer.parseInt(version) >= SYSTEMD_MIN,
+                version.isEmpty() ? "not running" : version,
+                SYSTEMD_MIN + " or newer",
+                "use a host that boots with a newer systemd");
+    }
+
+    private CheckResult programs() {
+        var missing = server.all("missing");
+        return Thresholds.programs(server.all("program"), missing)
+                .withRemedy(
+                        onHost("install the packages that provide " + String.join(", ", missing)));
+    }
+
+    private CheckResult architecture() {
+        return result(
+                "architecture",
+                Platform.SERVERS.contains(server.platform()),
+                server.platform().toString(),
+                "linux-amd64, linux-arm64",
+                "use a host with a supported architecture");
+    }
+
+    private CheckResult machine() {
+        var same =
+                others.stream()
+                        .filter(other -> other.one("machine").equals(server.one("machine")))
+                        .toList();
+        return result(
+                "machine",
+                same.isEmpty(),
+                same.isEmpty() ? "distinct" : "same machine as " + names(same),
+                "one host per machine",
+                "correct the address or ssh.host in the spec, or remove one of these hosts");
+    }
+
+    private CheckResult address() {
+        var address = server.host().address();
+        var limit = "belongs to the host";
+        var found = server.named() ? server.all("resolved:" + address) : List.of(address);
+        var unresolved = new ArrayList<>(others);
+        unresolved.addFirst(server);
+        unresolved.removeIf(host -> !server.named() || !host.all("resolved:" + address).isEmpty());
+        if (!unresolved.isEmpty()) {
+            return result(
+                    "address",
+                    false,
+                    "%s does not resolve on %s".formatted(address, names(unresolved)),
+                    limit,
+                    "add %s to DNS, or to /etc/hosts on every host".formatted(address));
+        }
+        // Debian maps a host's own name to 127.0.1.1, which no interface lists.
+        var own =
+                found.stream()
+                        .anyMatch(ip ->
+                                (server.named() && ip.startsWith("127."))
+                                        || server.all("address").stream()
+                                                .anyMatch(listed -> same(ip, listed)));
+        var value = server.named() ? "%s (%s)".formatted(address, found.getFirst()) : address;
+        return result(
+                "address",
+                own,
+                own ? value : value + " is not an address of the host",
+                limit,
+                onHost("ip -brief address") + ", then correct the address in the spec");
+    }
+
+    private CheckResult ports() {
+        var host = server.host();
+        var taken =
+                server.all("socket").stream()
+                        .map(SOCKET::matcher)
+                        .filter(socket -> socket.matches())
+                        .filter(socket ->
+                                server.named()
+                                        || List.of("*", "0.0.0.0", "::").contains(socket.group(1))
+                                        || same(socket.group(1), host.address()))
+                        .map(socket ->
+                                "%s is in use by %s"
+                                        .formatted(
+                                                socket.group(2),
+                                                socket.group(3) == null
+                                                        ? "an unknown process"
+                                                        : socket.group(3)))
+                        .distinct()
+                        .toList();
+        return result(
+                "ports",
+                taken.isEmpty(),
+                taken.isEmpty()
+                        ? host.clientPort() + ", " + host.peerPort()
+                        : String.join(", ", taken),
+                "not used by others",
+                "stop that process, or set other ports in the spec");
+    }
+
+    private CheckResult clientPort() {
+        var port = server.host().clientPort();
+        var error = "";
+        try (var socket = new Socket()) {
+            socket.connect(
+                    new InetSocketAddress(server.host().address(), port), CONNECT_TIMEOUT_MILLIS);
+        } catch (IOException e) {
+            error =
+                    ": "
+                            + IoErrorText.of(e)
+                                    .toLowerCase(Locale.ROOT)
+                                    .replaceFirst("^(timeout|cannot connect): ", "");
+        }
+        return result(
+                "client port",
+                error.isEmpty(),
+                server.endpoint(port) + error,
+                "open to this machine",
+                "allow TCP port %d from this machine to %s, and check routing and DNS here"
+                        .formatted(port, server.host().name()));
+    }
+
+    /// Counts every connection to this host, and its connections to hosts that have no results of
+    /// their own.
+    private CheckResult peerPort() {
+        var tested = new ArrayList<Optional<String>>();
+        for (var other : others) {
+            if (server.listensOn(server.host().peerPort())) {
+                tested.add(connectionError(other, server));
+            }
+            if (!other.target()) {
+                tested.add(connectionError(server, other));
+            }
+        }
+        var errors = tested.stream().flatMap(Optional::stream).toList();
+        return result(
+                "peer port",
+                errors.isEmpty(),
+                errors.isEmpty()
+                        ? Text.count(tested.size(), "connection") + " tested"
+                        : String.join("; ", errors),
+                "open to all hosts",
+                "allow TCP port %d between all hosts, in both directions"
+                        .formatted(server.host().peerPort()));
+    }
+
+    private static Optional<String> connectionError(ServerProbe from, ServerProbe to) {
+        return from.connectionError(to)
+                .map(error ->
+                        "%s to %s: %s"
+                                .formatted(
+                                        from.host().name(),
+                                        to.endpoint(to.host().peerPort()),
+                                        error));
+    }
+
+    private CheckResult dataDirectory() {
+        var check = "data directory";
+        var limit = "writable, no other data";
+        var directory = server.host().dataDir();
+        var recorded = !server.all("owner").isEmpty();
+        if (recorded && clusterUid.filter(server.one("owner")::equals).isEmpty()) {
+            return result(
+                    check,
+                    false,
+                    "the host has a member of another cluster named " + cluster,
+                    limit,
+                    "destroy that cluster with its own manager, or choose another cluster name");
+        }
+        if (!recorded && !server.all("data").isEmpty()) {
+            return result(
+                    check,
+                    false,
+                    directory + " contains foreign etcd data",
+                    limit,
+                    "move %s out of the way, or set another dataDir in the spec"
+                            .formatted(directory.resolve("member")));
+        }
+        if (!server.all("file").isEmpty() && !recorded) {
+            return result(
+                    check,
+                    false,
+                    "%s belongs to another user and contains %s"
+                            .formatted(directory, server.one("file")),
+                    limit,
+                    "set dataDir in the spec to an empty directory");
+        }
+        if (!server.all("closed").isEmpty()) {
+            return result(
+                    check,
+                    false,
+                    "user quorate-etcd cannot enter " + server.one("closed"),
+                    limit,
+                    onHost("sudo chmod o+x " + ShellText.quoted(server.one("closed"))));
+        }
+        var error = server.one("unwritable");
+        return result(
+                check,
+                error.isEmpty(),
+                directory + (error.isEmpty() ? "" : ": " + error),
+                limit,
+                "repair the disk, or set another dataDir in the spec");
+    }
+
+    private CheckResult fileSystem() {
+        var type = server.one("filesystem");
+        var result =
+                Thresholds.fileSystem(type)
+                        .withRemedy("set dataDir in the spec to a directory on a local disk");
+        return Thresholds.overNetwork(type) ? result.withVerdict(FAILED) : result;
+    }
+
+    private CheckResult space() {
+        var free = server.one("free");
+        return Thresholds.space(free.isEmpty() ? 0 : Long.parseLong(free))
+                .withRemedy(
+                        onHost(
+                                "free up space for "
+                                        + ShellText.quoted(server.host().dataDir().text())));
+    }
+
+    private CheckResult fsync() {
+        var limit = "p99 10ms";
+        var nanos =
+                server.all("fsync").stream()
+                        .mapToLong(seconds -> (long) (Double.parseDouble(seconds) * 1e9))
+                        .toArray();
+        if (nanos.length == 0) {
+            return new CheckResult(
+                    "fsync latency",
+                    WARNING,
+                    "no write finished within 1s",
+                    limit,
+                    "use a faster or less busy disk");
+        }
+        var measured = Thresholds.sync(FsyncLatency.of(nanos));
+        return new CheckResult(
+                measured.check(),
+                measured.verdict() == FAILED ? WARNING : measured.verdict(),
+                measured.value(),
+                limit,
+                measured.remedy());
+    }
+
+    private CheckResult clock() {
+        var skew = server.clockSkew();
+        var result =
+                result(
+                        "clock skew",
+                        skew.abs().compareTo(SKEW_MAX) <= 0,
+                        "%+dms".formatted(skew.toMillis()),
+                        "within 1s",
+                        "run NTP on %s and on this machine".formatted(server.host().name()));
+        return result.verdict() == FAILED ? result.withVerdict(WARNING) : result;
+    }
+
+    private String onHost(String action) {
+        return "on %s: %s".formatted(server.host().name(), action);
+    }
+
+    private static CheckResult result(
+            String check, boolean passed, String value, String limit, String remedy) {
+        return passed
+                ? CheckResult.ok(check, value, limit)
+                : new CheckResult(check, FAILED, value, limit, remedy);
+    }
+
+    private static String names(List<ServerProbe> servers) {
+        return String.join(", ", servers.stream().map(server -> server.host().name()).toList());
+    }
+
+    /// An IPv6 address has several spellings.
+    private static boolean same(String one, String other) {
+        try {
+            return InetAddress.ofLiteral(one).equals(InetAddress.ofLiteral(other));
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package dev.quorate.cli.host;
+
+import dev.quorate.Text;
+import dev.quorate.app.doctor.HostTrust;
+import dev.quorate.app.doctor.Servers;
+import dev.quorate.cli.command.AfterOutputException;
+import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Table;
+
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/// Implements `quorate host trust`.
+@Command(
+        name = "trust",
+        description = {
+            "Show and record the SSH host keys of servers",
+            "Compare each fingerprint with the output of `ssh-keygen -lf"
+                + " /etc/ssh/ssh_host_ed25519_key.pub` on the server's console. Keys are recorded"
+                + " in the spec's ssh.knownHosts, or else in the state directory.",
+            "Exits with 15 if a key has changed or a host is unreachable."
+        },
+        footer = {"  quorate host trust -f prod.yaml", "  quorate host trust -c prod --replace h2"})
+public final class HostTrustCommand extends ChangeCommand {
+    @ArgGroup private SpecSource source = new SpecSource();
+
+    @Option(
+            names = "--replace",
+            paramLabel = "HOST",
+            description = "Replace the changed key of a host that was reinstalled. Repeatable.")
+    private List<String> replace = new ArrayList<>();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var terminal = terminal();
+        var trust = new HostTrust(app(), Servers.read(app(), source.file, source.cluster));
+        var items = trust.scan(replace);
+        var table = new Table("HOST", "STATUS", "TYPE", "FINGERPRINT");
+        items.forEach(item ->
+                table.row(
+                        item.host(),
+                        item.status().name().toLowerCase(Locale.ROOT),
+                        item.type().orElse(""),
+                        item.fingerprint().orElse("")));
+        table.lines().forEach(output.format.document() ? terminal::note : terminal::data);
+        var pending = HostTrust.pending(items);
+        var keys = Text.count(pending.size(), "host key");
+        var records = !pending.isEmpty() && !change.dryRun;
+        if (records) {
+            terminal.confirm(change, "Trust " + keys);
+        }
+        var files =
+                String.join(", ", pending.stream().map(HostTrust.Item::file).distinct().toList());
+        terminal.print(
+                records ? trust.record(items) : items,
+                output.format,
+                _ ->
+                        terminal.data(
+                                records
+                                        ? "Recorded %s in %s".formatted(keys, files)
+                                        : "Nothing was changed."));
+        var unreachable = HostTrust.unreachable(items);
+        if (unreachable.isPresent()) {
+            throw new AfterOutputException(unreachable.get());
+        }
+        return ExitCode.DONE;
+    }
+}

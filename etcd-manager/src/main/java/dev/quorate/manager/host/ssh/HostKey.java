@@ -1,0 +1,120 @@
+package dev.quorate.manager.host.ssh;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
+import dev.quorate.manager.release.ExternalCommand;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/// The key that a server presents, as in a line of a `known_hosts` file.
+///
+/// @param name the name under which ssh looks the key up, such as `[192.0.2.11]:2222`
+/// @param refusal why ssh does not trust the key; empty if it does
+public record HostKey(
+        String name, String type, String base64, Optional<OperatorException> refusal) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    /// Reads a server's key. Unlike ssh-keyscan, ssh follows the user's aliases and jump hosts.
+    public static HostKey offeredBy(SshConnection connection)
+            throws IOException, InterruptedException {
+        var refusal = refusal(connection);
+        var file = Files.createTempFile("quorate-host-key", "");
+        try {
+            var command = new ArrayList<>(List.of("ssh"));
+            // The host is not trusted yet, so no credentials are offered and the login fails.
+            for (var setting :
+                    List.of(
+                            "PreferredAuthentications=none",
+                            "StrictHostKeyChecking=accept-new",
+                            "UserKnownHostsFile=\"%s\"".formatted(file),
+                            "GlobalKnownHostsFile=/dev/null",
+                            "VerifyHostKeyDNS=no",
+                            "HashKnownHosts=no",
+                            "ControlPath=none")) {
+                command.addAll(List.of("-o", setting));
+            }
+            command.addAll(connection.sshOptions());
+            command.addAll(List.of("--", connection.destination(), "true"));
+            var result = run(command);
+            var fields = Files.readString(file).strip().split("\\s+");
+            if (fields.length < 3) {
+                throw new IOException("cannot read the host key: " + result.lastLine());
+            }
+            return new HostKey(fields[0], fields[1], fields[2], refusal);
+        } finally {
+            Files.delete(file);
+        }
+    }
+
+    private static Optional<OperatorException> refusal(SshConnection connection)
+            throws IOException, InterruptedException {
+        try {
+            connection.run("", List.of(), TIMEOUT);
+            return Optional.empty();
+        } catch (SshException e) {
+            return switch (e.error().code()) {
+                case SSH_HOST_KEY_UNKNOWN, SSH_HOST_KEY_CHANGED -> Optional.of(e.error());
+                case SSH_LOGIN_FAILED, SSH_SUDO_FAILED -> Optional.empty();
+                default -> throw e;
+            };
+        }
+    }
+
+    /// Returns the fingerprint as `ssh-keygen -l` prints it.
+    public String fingerprint() {
+        return fingerprint(base64);
+    }
+
+    static String fingerprint(String base64) {
+        return "SHA256:"
+                + Base64.getEncoder()
+                        .withoutPadding()
+                        .encodeToString(
+                                Sha256.newDigest().digest(Base64.getDecoder().decode(base64)));
+    }
+
+    /// Makes this key the host's only key in a `known_hosts` file.
+    public void recordIn(Path file) throws IOException, InterruptedException {
+        if (!Files.exists(file)) {
+            DurableFiles.directoryOfOwner(Objects.requireNonNull(file.getParent()));
+            DurableFiles.replace(file, new byte[0]);
+            DurableFiles.giveToOwner(file);
+        }
+        if (refusal.filter(error -> error.code() == ErrorCode.SSH_HOST_KEY_CHANGED).isPresent()) {
+            // ssh-keygen also finds hashed names. It keeps the previous file as FILE.old.
+            var owner = Files.getOwner(file);
+            var removal =
+                    run(List.of("ssh-keygen", "-R", name, "-f", file.toRealPath().toString()));
+            if (!removal.succeeded()) {
+                throw new IOException(
+                        "cannot remove the old key from %s: %s"
+                                .formatted(file, removal.lastLine()));
+            }
+            Files.setOwner(file, owner);
+        }
+        var content = Files.readString(file, StandardCharsets.ISO_8859_1);
+        var separator = content.isEmpty() || content.endsWith("\n") ? "" : "\n";
+        Files.writeString(
+                file,
+                "%s%s %s %s\n".formatted(separator, name, type, base64),
+                StandardOpenOption.APPEND,
+                StandardOpenOption.SYNC);
+    }
+
+    private static ExternalCommand.Result run(List<String> command)
+            throws IOException, InterruptedException {
+        return new ExternalCommand(command, Path.of("/"), System.getenv()).run(TIMEOUT);
+    }
+}
