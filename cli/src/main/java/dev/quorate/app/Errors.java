@@ -29,6 +29,8 @@ public final class Errors {
             // Directory streams wrap errors that occur during iteration.
             case UncheckedIOException wrapped ->
                     toOperatorException(Objects.requireNonNull(wrapped.getCause()));
+            // An SSH failure carries its own message and remedy.
+            case IOException io when io.getCause() instanceof OperatorException known -> known;
             case AccessDeniedException denied ->
                     new OperatorException(
                             Failure.HOST_ACCESS,

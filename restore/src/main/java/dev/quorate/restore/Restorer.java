@@ -181,7 +181,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         for (var placement : placements) {
             tool.delete(
                     placement.member(),
-                    RestoredData.near(spec.host(placement.host()).orElseThrow()));
+                    tool.workDirectory(spec.host(placement.host()).orElseThrow()));
         }
     }
 
@@ -192,7 +192,12 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         var places = new ArrayList<Path>();
         for (var placement : placements) {
             var host = spec.host(placement.host()).orElseThrow();
-            if (!Files.exists(host.localDataDir().resolve("member"))) {
+            if (!host.local()) {
+                // The data for servers is prepared here, for one at a time.
+                if (!places.contains(scratch.directory())) {
+                    places.add(scratch.directory());
+                }
+            } else if (!Files.exists(host.localDataDir().resolve("member"))) {
                 places.add(RestoredData.near(host));
             }
         }

@@ -74,6 +74,7 @@ final class ArchitectureRules {
                             "org.apache.commons.compress",
                             List.of(
                                     "manager.release.install",
+                                    "manager.host.ssh",
                                     "backup.repository",
                                     "backup.foreign")),
                     entry("software.amazon.awssdk", List.of("backup.store.s3")),

@@ -1,7 +1,7 @@
 package dev.quorate.tests.model;
 
+import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.MemberFailure.Cause;
-import dev.quorate.manager.host.local.FailureClassifier;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 

@@ -6,17 +6,21 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.QuarantinedData;
+import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// Lists and deletes quarantined member data.
 public record QuarantineService(AppContext app) {
@@ -32,10 +36,12 @@ public record QuarantineService(AppContext app) {
     public record PurgePlan(Cluster cluster, HostSpec host, String name) {}
 
     /// Returns the quarantined data on all hosts of a cluster.
-    public List<Item> list(Cluster cluster) throws IOException {
+    ///
+    /// @param warnings receives a message for each server that cannot be read
+    public List<Item> list(Cluster cluster, Consumer<String> warnings) throws IOException {
         var items = new ArrayList<Item>();
         for (var host : cluster.spec().hosts()) {
-            for (var data : cluster.hosts().listQuarantined(host)) {
+            for (var data : list(cluster, host, warnings)) {
                 items.add(
                         new Item(
                                 host.name(),
@@ -47,6 +53,17 @@ public record QuarantineService(AppContext app) {
             }
         }
         return items;
+    }
+
+    private static List<QuarantinedData> list(
+            Cluster cluster, HostSpec host, Consumer<String> warnings) throws IOException {
+        try {
+            return cluster.hosts().listQuarantined(host);
+        } catch (ConnectException | SshException failed) {
+            warnings.accept(
+                    "host %s is not listed: %s".formatted(host.name(), failed.getMessage()));
+            return List.of();
+        }
     }
 
     /// Plans a deletion. The name is checked when the plan is applied.

@@ -17,8 +17,8 @@ import java.io.IOException;
         name = "logs",
         description = {
             "Print the last lines of a member's etcd log",
-            "The log is DATA_DIR.log, next to the member's data directory. Above 64 MiB it is"
-                    + " rotated to DATA_DIR.log.1."
+            "On a server, the log is in the journal of the unit quorate-etcd-CLUSTER. A local"
+                + " member logs to DATA_DIR.log, which is rotated to DATA_DIR.log.1 above 64 MiB."
         },
         footer = {
             "  quorate member logs prod-1 -c prod",

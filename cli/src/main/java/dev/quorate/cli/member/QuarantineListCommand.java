@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
+import java.util.ArrayList;
 
 /// Implements `quorate member quarantine list`.
 @Command(
@@ -30,14 +31,16 @@ public final class QuarantineListCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
+        var warnings = new ArrayList<String>();
         try (var cluster = app().openManaged(option.name)) {
             terminal()
                     .print(
-                            new Items<>(new QuarantineService(app()).list(cluster)),
+                            new Items<>(new QuarantineService(app()).list(cluster, warnings::add)),
                             output.format,
                             this::printText);
         }
-        return ExitCode.DONE;
+        warnings.forEach(warning -> terminal().note("warning: " + warning));
+        return warnings.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 
     private void printText(Items<QuarantineService.Item> quarantined) {

@@ -31,7 +31,7 @@ class QuarantineServiceTest {
             var at = cluster.spec().hosts().getFirst();
             Files.createDirectories(at.localDataDir().resolve("member/wal"));
             host = at.name();
-            quarantined = cluster.hosts().quarantine(at, "removed").orElseThrow();
+            quarantined = Path.of(cluster.hosts().quarantine(at, "removed").orElseThrow().text());
         }
     }
 

@@ -1,10 +1,12 @@
 package dev.quorate.manager.apply;
 
 import dev.quorate.certs.MemberFiles;
+import dev.quorate.manager.host.ssh.ServerLayout;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.HostAddress;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,9 @@ import java.util.stream.Collectors;
 /// but silently ignores an unknown environment variable or configuration key (`pkg/flags/flag.go`,
 /// 3.4 to 3.7).
 public final class MemberFlags {
+    /// Go listens on both IPv4 and IPv6 for this address.
+    private static final String ANY_ADDRESS = "https://0.0.0.0:";
+
     private MemberFlags() {}
 
     /// Returns the flags with which an existing member would be started now.
@@ -24,13 +29,18 @@ public final class MemberFlags {
 
     static List<String> of(
             ClusterSpec spec, HostSpec host, String member, StartMode mode, MemberFiles files) {
+        // etcd listens only on IP addresses.
+        var named = !host.local() && HostAddress.parse(host.address()).ip().isEmpty();
         var flags = new ArrayList<String>();
         flags.add("--name=" + member);
-        flags.add("--listen-client-urls=" + host.clientUrl());
+        flags.add(
+                "--listen-client-urls="
+                        + (named ? ANY_ADDRESS + host.clientPort() : host.clientUrl()));
         flags.add("--advertise-client-urls=" + host.clientUrl());
-        flags.add("--listen-peer-urls=" + host.peerUrl());
+        flags.add("--listen-peer-urls=" + (named ? ANY_ADDRESS + host.peerPort() : host.peerUrl()));
         flags.add("--initial-advertise-peer-urls=" + host.peerUrl());
-        flags.addAll(files.etcdFlags());
+        flags.addAll(
+                (host.local() ? files : new ServerLayout(spec.name()).certificates()).etcdFlags());
         flags.addAll(clusterFlags(mode));
         flags.add("--quota-backend-bytes=" + spec.etcd().quotaBytes());
         if (spec.version().minor() < 5) {

@@ -17,6 +17,11 @@ public interface RestoredData {
     Path prepare(String member, List<Peer> peers, String incarnation, Path near)
             throws IOException, InterruptedException;
 
+    /// Returns the directory on this machine in which to prepare the data of a host's member.
+    default Path workDirectory(HostSpec host) throws IOException {
+        return near(host);
+    }
+
     /// Returns a directory on the disk that will store the member's data. That disk may be mounted
     /// at the data directory itself.
     static Path near(HostSpec host) throws IOException {

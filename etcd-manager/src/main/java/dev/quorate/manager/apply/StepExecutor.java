@@ -234,11 +234,11 @@ public record StepExecutor(
                                 new PlanStep.Peer(
                                         at.identity().orElseThrow().member(), at.spec().peerUrl()))
                         .toList();
+        var tool =
+                restoredData.orElseThrow(
+                        () -> new IllegalStateException("no restored data for " + step));
         var directory =
-                restoredData
-                        .orElseThrow(
-                                () -> new IllegalStateException("no restored data for " + step))
-                        .prepare(step.member(), peers, step.incarnation(), RestoredData.near(host));
+                tool.prepare(step.member(), peers, step.incarnation(), tool.workDirectory(host));
         permission.check();
         hosts.installData(host, directory.resolve("member"));
         return new Applied(Map.of());
@@ -263,6 +263,7 @@ public record StepExecutor(
         }
         var order =
                 new LaunchSpec(
+                        binaries.version(),
                         binaries.etcd(),
                         binaries.digest(EtcdBinary.ETCD).hex(),
                         MemberFlags.of(

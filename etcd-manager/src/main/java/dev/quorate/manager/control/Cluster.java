@@ -13,7 +13,9 @@ import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.Hosts;
+import dev.quorate.manager.host.RoutedHosts;
 import dev.quorate.manager.host.local.LocalHost;
+import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ExpectedOwner;
 import dev.quorate.manager.observe.ExternalObserver;
@@ -140,7 +142,15 @@ public final class Cluster implements AutoCloseable {
             StateDirectory stateDirectory, FileClusterState state, InstantSource clock)
             throws IOException {
         var pki = ClusterPki.open(state.pki());
-        var hosts = new LocalHost(stateDirectory.root(), clock);
+        var servers =
+                new SshHost.Owner(
+                        stateDirectory.root(),
+                        state.name(),
+                        state.record().uid(),
+                        pki::member,
+                        clock);
+        var hosts =
+                new RoutedHosts(new LocalHost(stateDirectory.root(), clock), new SshHost(servers));
         var external =
                 state.record().external()
                         ? readSpec(stateDirectory, state, true).external()

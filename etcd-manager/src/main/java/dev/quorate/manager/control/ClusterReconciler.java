@@ -7,6 +7,7 @@ import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.control.OperationRunner.HistorySupplier;
 import dev.quorate.manager.control.OperationRunner.Outcome;
 import dev.quorate.manager.control.OperationRunner.RunControl;
+import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.Observer;
@@ -387,6 +388,7 @@ public final class ClusterReconciler implements ClusterMonitor {
                         wanted,
                         () -> observe(spec, Observer.Purpose.CHANGE),
                         runControl(lock, request.intent(), steady),
+                        lock,
                         etcdBinaries,
                         Optional.empty(),
                         steady,
@@ -469,5 +471,8 @@ public final class ClusterReconciler implements ClusterMonitor {
     @Override
     public void close() {
         cluster.etcd().close();
+        if (cluster.hosts() instanceof Hosts hosts) {
+            hosts.close();
+        }
     }
 }

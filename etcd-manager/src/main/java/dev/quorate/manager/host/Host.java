@@ -1,6 +1,8 @@
 package dev.quorate.manager.host;
 
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,6 +13,23 @@ import java.util.Optional;
 
 /// Runs and inspects the member on one host. All operations are idempotent.
 public interface Host {
+    /// The cluster lock under which changes are made. A command on a server can outlive its
+    /// connection, so the server rejects changes from a lower epoch than it has seen.
+    interface Fence {
+        long epoch();
+
+        /// Durably continues above an epoch that a host has seen, as is needed after the state
+        /// directory was restored from a copy.
+        ///
+        /// @throws dev.quorate.OperatorException if another process has taken over the lock
+        void raiseAbove(long seen) throws IOException;
+    }
+
+    /// Returns the same hosts, with every change carrying the lock's epoch.
+    default Host fenced(Fence lock) {
+        return this;
+    }
+
     /// @throws java.net.ConnectException if the host is unreachable. Any other exception means that
     ///   the host is up but cannot be read, which must not be treated as a lost host
     HostFacts inspect(HostSpec host) throws IOException;
@@ -60,7 +79,7 @@ public interface Host {
     /// @param reason free text, shortened for use in the directory name
     /// @return the quarantine directory, or empty if there was no data and no record
     /// @throws dev.quorate.OperatorException if the member is running
-    Optional<Path> quarantine(HostSpec host, String reason) throws IOException;
+    Optional<HostPath> quarantine(HostSpec host, String reason) throws IOException;
 
     /// Installs a `member` directory that a restore tool wrote on this host. The source is moved if
     /// it is on the same file system, and copied otherwise.
@@ -77,7 +96,11 @@ public interface Host {
     /// @param identity the values that the identity record must match; the member ID is compared
     ///   only if present
     record LaunchSpec(
-            Path binary, String binarySha256, List<String> arguments, IdentityRecord identity) {
+            EtcdVersion version,
+            Path binary,
+            String binarySha256,
+            List<String> arguments,
+            IdentityRecord identity) {
         public LaunchSpec {
             arguments = List.copyOf(arguments);
             if (!binary.isAbsolute() || !Objects.toString(binary.getFileName()).equals("etcd")) {

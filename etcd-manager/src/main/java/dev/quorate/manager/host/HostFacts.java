@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
 /// The observed state of a member on its host: identity record, process and data.
 ///
@@ -37,8 +38,22 @@ public record HostFacts(
         String otherVolume,
         boolean readOnly,
         Optional<Unit> unit) {
+    private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0a-\\x1f\\x7f-\\x9f]");
+
+    /// The length of `logTail`.
+    public static final int LOG_LINES = 20;
+
+    /// The free space that quarantining needs for a directory and a copy of the record.
+    public static final long QUARANTINE_BYTES_MIN = 64 << 10;
+
     public HostFacts {
         logTail = List.copyOf(logTail);
+    }
+
+    /// Splits a log into lines and replaces control characters with `?`. Keeps tabs, unlike
+    /// `Text.printable`, because Go indents stack traces with them.
+    public static List<String> logLines(String log) {
+        return log.lines().map(line -> CONTROL.matcher(line).replaceAll("?")).toList();
     }
 
     /// The state of the member's systemd unit. While systemd is about to restart the member,

@@ -8,6 +8,10 @@ import java.util.List;
 
 /// The hosts of one cluster: the operations that plan steps use, and those of other commands.
 public interface Hosts extends Host, AutoCloseable {
+    @Override
+    default Hosts fenced(Fence lock) {
+        return this;
+    }
 
     /// Returns the last lines of the member's log, newest last, with control characters replaced by
     /// `?`.

@@ -1,6 +1,7 @@
 package dev.quorate.manager.host;
 
-import java.nio.file.Path;
+import dev.quorate.manager.spec.value.HostPath;
+
 import java.time.Instant;
 
 /// A member's quarantined data, stored inside its data directory.
@@ -11,9 +12,9 @@ import java.time.Instant;
 /// @param reason the reason, as a slug
 /// @param record the data's identity record
 public record QuarantinedData(
-        Path path, long bytes, Instant when, String reason, MemberRecord record) {
+        HostPath path, long bytes, Instant when, String reason, MemberRecord record) {
     /// Returns the directory name, which identifies the data in commands.
     public String name() {
-        return String.valueOf(path.getFileName());
+        return path.text().substring(path.text().lastIndexOf('/') + 1);
     }
 }

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.local.ProcessStart;
 
 import java.io.IOException;
@@ -111,8 +112,12 @@ public interface LockManager {
     }
 
     /// A lock that is held until it is closed.
-    interface HeldLock extends AutoCloseable {
-        long epoch();
+    interface HeldLock extends Host.Fence, AutoCloseable {
+        /// By default the epoch is fixed, and a higher one means that the lock is lost.
+        @Override
+        default void raiseAbove(long seen) throws IOException {
+            throw lockLost();
+        }
 
         /// Checks the lock. Call this immediately before each side effect.
         ///

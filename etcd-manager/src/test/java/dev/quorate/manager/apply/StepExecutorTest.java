@@ -49,6 +49,7 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.LockManager;
 
@@ -361,7 +362,7 @@ class StepExecutorTest {
         }
 
         @Override
-        public Optional<Path> quarantine(HostSpec host, String reason) {
+        public Optional<HostPath> quarantine(HostSpec host, String reason) {
             throw new UnsupportedOperationException();
         }
 

@@ -4,6 +4,7 @@ import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class ForwardingHost implements Host {
     }
 
     @Override
-    public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
+    public Optional<HostPath> quarantine(HostSpec host, String reason) throws IOException {
         return delegate.quarantine(host, reason);
     }
 

@@ -6,9 +6,9 @@ import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.Writer;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -117,7 +117,7 @@ final class HostBugs {
             }
 
             @Override
-            public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
+            public Optional<HostPath> quarantine(HostSpec host, String reason) throws IOException {
                 return super.quarantine(before(host), reason);
             }
         };

@@ -8,6 +8,7 @@ import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.IdentityRecord.State;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
 import java.net.ConnectException;
@@ -194,7 +195,7 @@ final class ModelHosts implements Host {
     }
 
     @Override
-    public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
+    public Optional<HostPath> quarantine(HostSpec host, String reason) throws IOException {
         return effect(
                 "quarantine %s".formatted(host.name()),
                 host,
@@ -212,7 +213,7 @@ final class ModelHosts implements Host {
                     var had = machine.record().isPresent() || machine.data().isPresent();
                     machine.quarantine();
                     return had
-                            ? Optional.of(host.localDataDir().resolve("quarantine"))
+                            ? Optional.of(host.dataDir().resolve("quarantine"))
                             : Optional.empty();
                 });
     }

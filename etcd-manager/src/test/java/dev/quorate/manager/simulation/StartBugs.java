@@ -23,7 +23,11 @@ final class StartBugs {
                                     ? "--initial-cluster-state=new"
                                     : argument);
                     return new Host.LaunchSpec(
-                            order.binary(), order.binarySha256(), arguments, order.identity());
+                            order.version(),
+                            order.binary(),
+                            order.binarySha256(),
+                            arguments,
+                            order.identity());
                 });
     }
 
@@ -140,7 +144,7 @@ final class StartBugs {
                                         .map(peer -> peer.name() + "=" + peer.peerUrl())
                                         .toList()));
         return new Host.LaunchSpec(
-                order.binary(), order.binarySha256(), arguments, order.identity());
+                order.version(), order.binary(), order.binarySha256(), arguments, order.identity());
     }
 
     private static Host starting(Host delegate, UnaryOperator<Host.LaunchSpec> mutation) {

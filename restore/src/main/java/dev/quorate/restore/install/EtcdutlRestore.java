@@ -8,6 +8,7 @@ import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.local.EtcdProcesses;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -63,6 +64,12 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         }
         DurableFiles.deleteTree(directory);
         Files.deleteIfExists(output(member, near));
+    }
+
+    /// The data for a server is prepared next to the snapshot, and then uploaded.
+    @Override
+    public Path workDirectory(HostSpec host) throws IOException {
+        return host.local() ? RestoredData.near(host) : snapshot.resolveSibling("");
     }
 
     private static Path directory(String member, Path near) {

@@ -11,6 +11,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.jspecify.annotations.Nullable;
@@ -139,7 +140,7 @@ final class Machine implements Host {
     }
 
     @Override
-    public Optional<Path> quarantine(HostSpec host, String reason) {
+    public Optional<HostPath> quarantine(HostSpec host, String reason) {
         throw new IllegalStateException("quarantine is not modeled");
     }
 

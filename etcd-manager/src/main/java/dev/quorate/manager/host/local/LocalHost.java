@@ -5,13 +5,17 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.manager.host.Device;
+import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
+import dev.quorate.manager.host.WalReader;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,10 +38,6 @@ public final class LocalHost implements Hosts {
 
     private static final Path MOUNTS = Path.of("/proc/self/mountinfo");
 
-    /// The free space that quarantining needs for a directory and a copy of the record.
-    private static final long QUARANTINE_BYTES_MIN = 64 << 10;
-
-    private static final int SHOWN_LINES = 20;
     private static final int CLASSIFIED_LINES = 1000;
     private static final int CLASSIFIED_BYTES = 256 << 10;
 
@@ -70,7 +70,7 @@ public final class LocalHost implements Hosts {
                 process,
                 data,
                 freeBytes(paths.dataDir()),
-                log.subList(Math.max(0, log.size() - SHOWN_LINES), log.size()),
+                log.subList(Math.max(0, log.size() - HostFacts.LOG_LINES), log.size()),
                 FailureClassifier.classify(log),
                 data == HostFacts.Data.PRESENT && !isPastStartup(process)
                         ? lastIndex(paths, process)
@@ -135,20 +135,14 @@ public final class LocalHost implements Hosts {
 
     private static String otherVolume(MemberPaths paths, IdentityRecord identity)
             throws IOException {
-        if (identity.device().isEmpty()) {
-            return "";
-        }
-        var then = new Device(identity.device().get());
-        var now = Device.of(paths.dataDir());
-        return now.equals(then)
+        return identity.device().isEmpty()
                 ? ""
-                : "%s was on device %s when %s joined, but is now on device %s"
-                        .formatted(paths.dataDir(), then, identity.member(), now);
+                : Device.of(paths.dataDir()).change(paths.dataDir(), identity);
     }
 
     private static boolean readOnly(MemberPaths paths) throws IOException {
         long free = freeBytes(paths.dataDir());
-        if (free >= 0 && free < QUARANTINE_BYTES_MIN) {
+        if (free >= 0 && free < HostFacts.QUARANTINE_BYTES_MIN) {
             return true;
         }
         for (var place : List.of(paths.dataDir(), paths.parent())) {
@@ -219,8 +213,10 @@ public final class LocalHost implements Hosts {
     }
 
     @Override
-    public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
-        return quarantine.quarantine(MemberPaths.of(host), reason);
+    public Optional<HostPath> quarantine(HostSpec host, String reason) throws IOException {
+        return quarantine
+                .quarantine(MemberPaths.of(host), reason)
+                .map(path -> new HostPath(path.toString()));
     }
 
     @Override

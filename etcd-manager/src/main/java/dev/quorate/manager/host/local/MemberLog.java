@@ -6,6 +6,8 @@ import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.GuardScript;
+import dev.quorate.manager.host.HostFacts;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,9 +26,6 @@ import java.util.Set;
 final class MemberLog {
     private static final long ROTATE_ABOVE_BYTES = 64L << 20;
     private static final int READ_BYTES_MAX = 8 << 20;
-
-    /// The prefix of the start guard's lines.
-    static final String GUARD = "quorate start guard: ";
 
     private final Path file;
     private final Path previous;
@@ -104,21 +103,10 @@ final class MemberLog {
     /// Returns the guard's last message after a position in the file.
     String lastGuardLine(long from) throws IOException {
         return lines(from).stream()
-                .filter(line -> line.startsWith(GUARD))
-                .map(line -> line.substring(GUARD.length()))
+                .filter(line -> line.startsWith(GuardScript.LOG_PREFIX))
+                .map(line -> line.substring(GuardScript.LOG_PREFIX.length()))
                 .reduce((_, later) -> later)
                 .orElse("the start guard logged no reason");
-    }
-
-    /// Keeps tabs, unlike `Text.printable`, because Go indents stack traces with them.
-    private static String printable(String line) {
-        var shown = line.toCharArray();
-        for (var at = 0; at < shown.length; at++) {
-            if (Character.isISOControl(shown[at]) && shown[at] != '\t') {
-                shown[at] = '?';
-            }
-        }
-        return new String(shown);
     }
 
     private List<String> lines(long from) throws IOException {
@@ -130,7 +118,7 @@ final class MemberLog {
             var buffer = ByteBuffer.allocate(length);
             while (buffer.hasRemaining() && channel.read(buffer, from + buffer.position()) >= 0) {}
             var text = new String(buffer.array(), 0, buffer.position(), StandardCharsets.UTF_8);
-            return text.lines().map(MemberLog::printable).toList();
+            return HostFacts.logLines(text);
         }
     }
 }

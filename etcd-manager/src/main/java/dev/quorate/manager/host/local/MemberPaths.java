@@ -1,5 +1,6 @@
 package dev.quorate.manager.host.local;
 
+import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.nio.file.Path;
@@ -37,6 +38,14 @@ record MemberPaths(Path dataDir) {
 
     Path previousLog() {
         return beside(".log.1");
+    }
+
+    GuardScript.Paths forGuard() {
+        return new GuardScript.Paths(
+                identityRecord().toString(),
+                dataDir.toString(),
+                pidFile().toString(),
+                lock().toString());
     }
 
     Path parent() {

@@ -8,6 +8,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.QuarantinedData;
+import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -109,7 +110,7 @@ final class Quarantine {
             var name = QuarantineName.parse(String.valueOf(directory.getFileName())).orElseThrow();
             found.add(
                     new QuarantinedData(
-                            directory,
+                            new HostPath(directory.toString()),
                             FileTree.bytes(directory),
                             name.when(),
                             name.reason(),

@@ -7,13 +7,14 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.host.GuardRefusal;
+import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.Host.LaunchSpec;
-import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +24,6 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.IntStream;
 
 /// Starts members through `start-guard.sh`, which checks on the host whether the start is safe.
@@ -34,16 +34,12 @@ final class StartGuard {
     /// The guard reads about 30 MB and syncs a few small files, which takes seconds on a busy disk.
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-    private static final String RESOURCE = "start-guard.sh";
     private static final String FILE_PREFIX = "start-guard-";
     private static final int DIGEST_DIGITS = 16;
     private static final String DEFAULT_PATH =
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-    private static final String UNKNOWN_ID = "-";
-    private static final String UNSUPPORTED_ARCH = "ETCD_UNSUPPORTED_ARCH";
 
-    /// Four paths and five identity fields precede the binary. Its digest follows it.
-    private static final int BINARY_AFTER_SCRIPT = 10;
+    private static final String UNSUPPORTED_ARCH = "ETCD_UNSUPPORTED_ARCH";
 
     private final Path directory;
     private final ProcessTable processes;
@@ -66,7 +62,7 @@ final class StartGuard {
                 IntStream.range(0, arguments.size())
                         .filter(i -> isGuard(arguments.get(i)))
                         .findFirst();
-        var binary = script.orElseThrow() + BINARY_AFTER_SCRIPT;
+        var binary = script.orElseThrow() + 1 + GuardScript.BINARY;
         if (binary + 1 >= arguments.size()) {
             return guard;
         }
@@ -101,7 +97,8 @@ final class StartGuard {
         }
         var refusal = GuardRefusal.of(process.exitValue());
         if (refusal.isPresent()) {
-            throw refusal.get().toException(launch, paths, log.lastGuardLine(logSize));
+            throw refusal.get()
+                    .toException(launch, paths.forGuard(), log.lastGuardLine(logSize), "");
         }
         // Any other exit code is from etcd. The observer finds the cause in the log.
     }
@@ -136,30 +133,14 @@ final class StartGuard {
     }
 
     private List<String> command(MemberPaths paths, LaunchSpec launch) throws IOException {
-        var identity = launch.identity();
         var command = new ArrayList<String>();
         command.addAll(List.of("setsid", "sh", script().toString()));
-        command.addAll(
-                List.of(
-                        paths.identityRecord().toString(),
-                        paths.dataDir().toString(),
-                        paths.pidFile().toString(),
-                        paths.lock().toString()));
-        command.addAll(
-                List.of(
-                        identity.managerUid(),
-                        identity.clusterUid(),
-                        identity.incarnation(),
-                        identity.member(),
-                        identity.memberId().map(MemberId::toString).orElse(UNKNOWN_ID)));
-        command.addAll(List.of(launch.binary().toString(), launch.binarySha256()));
-        command.addAll(launch.arguments());
-        command.add("--data-dir=" + paths.dataDir());
+        command.addAll(GuardScript.arguments(paths.forGuard(), launch));
         return command;
     }
 
     private Path script() throws IOException {
-        var content = resource();
+        var content = GuardScript.text().getBytes(StandardCharsets.UTF_8);
         var digest =
                 HexFormat.of()
                         .formatHex(Sha256.newDigest().digest(content))
@@ -170,14 +151,6 @@ final class StartGuard {
             DurableFiles.replace(script, content);
         }
         return script.toAbsolutePath();
-    }
-
-    private static byte[] resource() {
-        try (var in = StartGuard.class.getResourceAsStream(RESOURCE)) {
-            return Objects.requireNonNull(in, RESOURCE).readAllBytes();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     private static OperatorException stuck(MemberPaths paths, LaunchSpec launch, long pid) {

@@ -1,5 +1,7 @@
 package dev.quorate.manager.host.local;
 
+import dev.quorate.manager.host.WalReader;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

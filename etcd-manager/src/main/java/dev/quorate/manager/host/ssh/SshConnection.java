@@ -11,6 +11,7 @@ import dev.quorate.manager.spec.SshTarget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -64,6 +65,11 @@ public final class SshConnection {
 
     /// The exit code and output of a script.
     public record Result(int exitCode, String out, String err) {}
+
+    /// Writes a script's standard input.
+    public interface Payload {
+        void writeTo(OutputStream in) throws IOException;
+    }
 
     /// Does not connect yet.
     public SshConnection(HostSpec host, Path stateRoot) {
@@ -130,7 +136,7 @@ public final class SshConnection {
     /// Runs a POSIX shell script with empty standard input.
     public Result run(String script, List<String> arguments, Duration deadline)
             throws IOException, InterruptedException {
-        return run(script, arguments, InputStream.nullInputStream(), deadline);
+        return run(script, arguments, _ -> {}, deadline);
     }
 
     /// Runs a POSIX shell script, which must not exit with 255. The script may keep running after a
@@ -139,7 +145,7 @@ public final class SshConnection {
     /// @param payload the script's standard input; it ends early if the connection is lost
     /// @throws java.net.ConnectException if the machine is silent
     /// @throws SshException for any other failure to run the script to its end
-    public Result run(String script, List<String> arguments, InputStream payload, Duration deadline)
+    public Result run(String script, List<String> arguments, Payload payload, Duration deadline)
             throws IOException, InterruptedException {
 
         var begun = System.nanoTime();
@@ -227,13 +233,13 @@ public final class SshConnection {
     }
 
     private static void send(
-            Process process, String script, List<String> arguments, InputStream payload) {
+            Process process, String script, List<String> arguments, Payload payload) {
         var lines = new StringBuilder(LOADER + "\n" + arguments.size() + "\n");
         arguments.forEach(argument -> lines.append(line(argument)));
         lines.append(line(script));
         try (var in = process.getOutputStream()) {
             in.write(lines.toString().getBytes(UTF_8));
-            payload.transferTo(in);
+            payload.writeTo(in);
         } catch (IOException _) {
             // ssh or the script has exited, and reports why.
         }

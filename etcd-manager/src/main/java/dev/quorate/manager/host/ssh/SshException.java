@@ -1,5 +1,6 @@
 package dev.quorate.manager.host.ssh;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 
 import java.io.IOException;
@@ -12,6 +13,11 @@ public final class SshException extends IOException {
     SshException(OperatorException error) {
         super(error.problem(), error);
         this.error = error;
+    }
+
+    /// Returns whether the call waited for a host that did not answer.
+    boolean isTimeout() {
+        return error.code() == ErrorCode.SSH_TIMEOUT || error.code() == ErrorCode.SSH_LOGIN_TIMEOUT;
     }
 
     /// Returns the error that a command shows.

@@ -69,7 +69,13 @@ record SshFailures(SshTarget target, String host, String specOption) {
                 return silent();
             }
         }
-        return failure(ErrorCode.SSH_FAILED, reason, login() + " true");
+        // With a jump host that is down, ssh waits for the server's banner.
+        return failure(
+                log.contains("banner exchange")
+                        ? ErrorCode.SSH_LOGIN_TIMEOUT
+                        : ErrorCode.SSH_FAILED,
+                reason,
+                login() + " true");
     }
 
     /// @param log the standard error of an ssh that had not started the script at the deadline
@@ -102,23 +108,18 @@ record SshFailures(SshTarget target, String host, String specOption) {
                 "install the OpenSSH client (openssh-client)");
     }
 
-    /// Returns the error that a command shows for any failure of a connection.
-    OperatorException error(IOException failure) {
-        return failure instanceof SshException known
-                ? known.error()
-                : new OperatorException(
-                        Failure.HOST_ACCESS,
-                        ErrorCode.HOST_UNREACHABLE,
-                        String.valueOf(failure.getMessage()),
-                        UNCHANGED,
-                        login() + " true\nthen run the same command again",
-                        failure);
-    }
-
     /// A dead machine alternates between a timeout and "no route to host", which must not look like
     /// a new problem.
     private ConnectException silent() {
-        return new ConnectException(problem("connection timed out or no route to host"));
+        var error =
+                failure(
+                                ErrorCode.HOST_UNREACHABLE,
+                                "connection timed out or no route to host",
+                                login() + " true\nthen run the same command again")
+                        .error();
+        var silent = new ConnectException(error.problem());
+        silent.initCause(error.withUnchanged(UNKNOWN));
+        return silent;
     }
 
     private SshException hostKey(String log) {
@@ -170,7 +171,7 @@ record SshFailures(SshTarget target, String host, String specOption) {
                         login() + " true\nthen run the same command again"));
     }
 
-    private SshException failure(ErrorCode code, String reason, String remedy) {
+    SshException failure(ErrorCode code, String reason, String remedy) {
         return new SshException(
                 new OperatorException(
                         Failure.HOST_ACCESS, code, problem(reason), UNCHANGED, remedy));
@@ -183,7 +184,7 @@ record SshFailures(SshTarget target, String host, String specOption) {
     }
 
     /// Returns the command with which an operator can try the login.
-    private String login() {
+    String login() {
         return "ssh "
                 + target.port().map(port -> "-p " + port + " ").orElse("")
                 + target.identityFile()

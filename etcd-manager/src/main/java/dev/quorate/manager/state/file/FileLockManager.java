@@ -2,6 +2,7 @@ package dev.quorate.manager.state.file;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ProcessStart;
 import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.LockManager;
@@ -125,14 +126,8 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
         long last = current.isPresent() ? current.get().epoch() : past(role);
         var mine = self(what, user, yields, last + 1);
         var file = file(role, mine.epoch());
-        var draft = file.resolveSibling("." + UUID.randomUUID() + ".partial");
-        try {
-            new RecordFile<>(draft, Holder.class).write(mine);
-            Files.createLink(file, draft);
-        } catch (FileAlreadyExistsException faster) {
+        if (!create(file, mine)) {
             throw LockManager.busy(current(role).orElse(mine));
-        } finally {
-            Files.deleteIfExists(draft);
         }
         var lock = new HeldFileLock(role, mine, file);
         var taken = false;
@@ -151,6 +146,20 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
                 // Otherwise the heartbeat would continue until this process exits.
                 lock.close();
             }
+        }
+    }
+
+    /// @return false if another process has created the file
+    private static boolean create(Path file, Holder holder) throws IOException {
+        var draft = file.resolveSibling("." + UUID.randomUUID() + ".partial");
+        try {
+            new RecordFile<>(draft, Holder.class).write(holder);
+            Files.createLink(file, draft);
+            return true;
+        } catch (FileAlreadyExistsException faster) {
+            return false;
+        } finally {
+            Files.deleteIfExists(draft);
         }
     }
 
@@ -281,8 +290,8 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
 
     private final class HeldFileLock implements HeldLock {
         private final Role role;
-        private final Holder mine;
-        private final Path file;
+        private volatile Holder mine;
+        private volatile Path file;
         private final Thread heartbeatThread;
         private volatile boolean ended;
 
@@ -304,6 +313,30 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
             if (!last()) {
                 throw LockManager.lockLost();
             }
+        }
+
+        @Override
+        public void raiseAbove(long seen) throws IOException {
+            check();
+            var raised =
+                    self(mine.command(), mine.user(), mine.yields(), Math.max(seen, epoch()) + 1);
+            var next = file(role, raised.epoch());
+            if (!create(next, raised)) {
+                throw LockManager.lockLost();
+            }
+            // Another process may have taken over since the check.
+            if (!epochs(role).stream()
+                    .filter(other -> other >= epoch())
+                    .toList()
+                    .equals(List.of(epoch(), raised.epoch()))) {
+                Files.deleteIfExists(next);
+                throw LockManager.lockLost();
+            }
+            DurableFiles.syncParent(next);
+            var previous = file;
+            mine = raised;
+            file = next;
+            Files.deleteIfExists(previous);
         }
 
         private boolean last() throws IOException {

@@ -8,6 +8,7 @@ import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.IdentityRecord.State;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
@@ -80,7 +81,12 @@ public final class FakeMember implements AutoCloseable {
     }
 
     LaunchSpec launchSpec(IdentityRecord identity, String script) throws IOException {
-        return new LaunchSpec(binary, sha256(binary), List.of("-c", script, "etcd"), identity);
+        return new LaunchSpec(
+                EtcdVersion.parse("3.6.16"),
+                binary,
+                sha256(binary),
+                List.of("-c", script, "etcd"),
+                identity);
     }
 
     void permitAndStart() throws IOException, InterruptedException {

@@ -7,10 +7,12 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.manager.host.Device;
 import dev.quorate.manager.host.IdentityRecord.State;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.QuarantinedData;
+import dev.quorate.manager.spec.value.HostPath;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,7 +47,10 @@ class QuarantineTest {
     void movesDataAndRecordWithinDataDirectory() throws Exception {
         writeMember();
 
-        var quarantined = member.local.quarantine(member.host, "Replaced: disk gone!");
+        var quarantined =
+                member.local
+                        .quarantine(member.host, "Replaced: disk gone!")
+                        .map(QuarantineTest::local);
 
         assertThat(quarantined)
                 .contains(
@@ -56,14 +61,15 @@ class QuarantineTest {
         assertThat(member.local.listQuarantined(member.host))
                 .singleElement()
                 .satisfies(found -> {
-                    assertThat(found.path()).isEqualTo(quarantined.orElseThrow());
+                    assertThat(local(found.path())).isEqualTo(quarantined.orElseThrow());
                     assertThat(found.when()).isEqualTo(FakeMember.NOW);
                     assertThat(found.reason()).isEqualTo("replaced-disk-gone");
                     assertThat(found.record()).isEqualTo(joined());
                     assertThat(found.bytes())
                             .isEqualTo(
                                     "log".length()
-                                            + Files.size(found.path().resolve("quorate.json")));
+                                            + Files.size(
+                                                    local(found.path()).resolve("quorate.json")));
                 });
     }
 
@@ -98,14 +104,18 @@ class QuarantineTest {
         var listed = member.local.listQuarantined(member.host);
         assertThat(listed).hasSize(1);
         assertThat(listed.getFirst().reason()).isEqualTo("first");
-        assertQuarantined(Optional.of(listed.getFirst().path()));
+        assertQuarantined(Optional.of(local(listed.getFirst().path())));
     }
 
     @Test
     void quarantinesRecordWithoutData() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
 
-        var quarantined = member.local.quarantine(member.host, "destroyed").orElseThrow();
+        var quarantined =
+                member.local
+                        .quarantine(member.host, "destroyed")
+                        .map(QuarantineTest::local)
+                        .orElseThrow();
 
         assertThat(quarantined.resolve("quorate.json")).exists();
         assertThat(member.local.inspect(member.host).record()).isEqualTo(new MemberRecord.Absent());
@@ -115,7 +125,11 @@ class QuarantineTest {
     void quarantinesDataWithoutRecord() throws Exception {
         member.writeData();
 
-        var quarantined = member.local.quarantine(member.host, "found").orElseThrow();
+        var quarantined =
+                member.local
+                        .quarantine(member.host, "found")
+                        .map(QuarantineTest::local)
+                        .orElseThrow();
 
         assertThat(quarantined.resolve("member/wal/0.wal")).hasContent("log");
     }
@@ -125,7 +139,11 @@ class QuarantineTest {
         member.writeData();
         Files.writeString(member.paths.identityRecord(), "what is this");
 
-        var quarantined = member.local.quarantine(member.host, "unknown").orElseThrow();
+        var quarantined =
+                member.local
+                        .quarantine(member.host, "unknown")
+                        .map(QuarantineTest::local)
+                        .orElseThrow();
 
         assertThat(quarantined.resolve("quorate.json")).hasContent("what is this");
         assertThat(member.local.listQuarantined(member.host).getFirst().record())
@@ -224,7 +242,11 @@ class QuarantineTest {
     @Test
     void purgesOnlyQuarantinedData() throws Exception {
         writeMember();
-        var quarantined = member.local.quarantine(member.host, "replaced").orElseThrow();
+        var quarantined =
+                member.local
+                        .quarantine(member.host, "replaced")
+                        .map(QuarantineTest::local)
+                        .orElseThrow();
         writeMember();
         var outside = Files.writeString(scratch.resolve("outside"), "precious");
         Files.createSymbolicLink(quarantined.resolve("member/link"), outside);
@@ -268,7 +290,11 @@ class QuarantineTest {
     @Test
     void refusesToPurgeDataInUseByEtcd() throws Exception {
         writeMember();
-        var quarantined = member.local.quarantine(member.host, "replaced").orElseThrow();
+        var quarantined =
+                member.local
+                        .quarantine(member.host, "replaced")
+                        .map(QuarantineTest::local)
+                        .orElseThrow();
         var etcd =
                 new ProcessBuilder(
                                 member.binary.toString(),
@@ -323,6 +349,10 @@ class QuarantineTest {
         return Files.exists(member.paths.identityRecord())
                 || member.local.listQuarantined(member.host).stream()
                         .anyMatch(data -> data.record() instanceof MemberRecord.Present);
+    }
+
+    private static Path local(HostPath path) {
+        return Path.of(path.text());
     }
 
     private void assertQuarantined(Optional<Path> quarantined) throws IOException {

@@ -3,6 +3,7 @@ package dev.quorate.manager.host.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.host.HostFacts.Writer;
+import dev.quorate.manager.host.WalReader;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;

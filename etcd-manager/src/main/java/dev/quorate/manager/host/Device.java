@@ -1,4 +1,4 @@
-package dev.quorate.manager.host.local;
+package dev.quorate.manager.host;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -11,9 +11,20 @@ import java.nio.file.Path;
 /// missing.
 ///
 /// @param number the device number from `stat`
-record Device(long number) {
+public record Device(long number) {
+    /// Returns a message if the member joined on another device than this one, or else an empty
+    /// string.
+    public String change(Object dataDir, IdentityRecord identity) {
+        return identity.device()
+                .filter(then -> then != number)
+                .map(then ->
+                        "%s was on device %s when %s joined, but is now on device %s"
+                                .formatted(dataDir, new Device(then), identity.member(), this))
+                .orElse("");
+    }
+
     /// Returns the device of a directory, or of its nearest existing ancestor.
-    static Device of(Path directory) throws IOException {
+    public static Device of(Path directory) throws IOException {
         for (var path = directory; path != null; path = path.getParent()) {
             if (Files.exists(path)) {
                 return new Device((long) Files.getAttribute(path, "unix:dev"));
@@ -26,7 +37,7 @@ record Device(long number) {
     /// mount table shows this; permission checks still report it as writable.
     ///
     /// @param mounts a file in the format of `/proc/self/mountinfo`
-    boolean isEmergencyReadOnly(Path mounts) throws IOException {
+    public boolean isEmergencyReadOnly(Path mounts) throws IOException {
         var self = " %s ".formatted(this);
         return Files.readAllLines(mounts, StandardCharsets.ISO_8859_1).stream()
                 .anyMatch(line -> line.contains(self) && line.contains("emergency_ro"));

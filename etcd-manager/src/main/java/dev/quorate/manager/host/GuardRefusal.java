@@ -1,4 +1,4 @@
-package dev.quorate.manager.host.local;
+package dev.quorate.manager.host;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -7,9 +7,10 @@ import dev.quorate.manager.host.Host.LaunchSpec;
 
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// The reasons for which the start guard refuses to start a member, with the script's exit codes.
-enum GuardRefusal {
+public enum GuardRefusal {
     ALREADY_RUNNING(71, Failure.REFUSED, ErrorCode.ALREADY_RUNNING),
     DIGEST_MISMATCH(72, Failure.REFUSED, ErrorCode.DIGEST_MISMATCH),
     RECORD_MISSING(73, Failure.REFUSED, ErrorCode.RECORD_MISSING),
@@ -32,21 +33,30 @@ enum GuardRefusal {
         this.code = code;
     }
 
-    static Optional<GuardRefusal> of(int exitCode) {
+    /// Returns all exit codes, separated by spaces.
+    public static String exitCodes() {
+        return Arrays.stream(values())
+                .map(value -> Integer.toString(value.exitCode))
+                .collect(Collectors.joining(" "));
+    }
+
+    public static Optional<GuardRefusal> of(int exitCode) {
         return Arrays.stream(values()).filter(value -> value.exitCode == exitCode).findFirst();
     }
 
     /// @param detail the guard's message
-    OperatorException toException(LaunchSpec launch, MemberPaths paths, String detail) {
+    /// @param shell the prefix that runs a command on the member's host
+    public OperatorException toException(
+            LaunchSpec launch, GuardScript.Paths paths, String detail, String shell) {
         return new OperatorException(
                 failure,
                 code,
                 problem(launch, paths) + " (" + detail + ")",
                 "etcd was not started. The data and the identity record were not changed.",
-                remedy(launch, paths));
+                remedy(launch, paths, shell));
     }
 
-    private String problem(LaunchSpec launch, MemberPaths paths) {
+    private String problem(LaunchSpec launch, GuardScript.Paths paths) {
         var member = launch.identity().member();
         var dataDir = paths.dataDir();
         return switch (this) {
@@ -82,19 +92,21 @@ enum GuardRefusal {
         };
     }
 
-    private String remedy(LaunchSpec launch, MemberPaths paths) {
+    private String remedy(LaunchSpec launch, GuardScript.Paths paths, String shell) {
+        var parent = paths.dataDir().replaceFirst("(?<=.)/[^/]*$", "");
         var cluster = launch.identity().cluster();
         var member = launch.identity().member();
         return switch (this) {
             case ALREADY_RUNNING ->
-                    "fuser -v '%s'  # find the process and stop it\nquorate member start %s -c %s"
-                            .formatted(paths.lock(), member, cluster);
+                    shell
+                            + "fuser -v '%s'  # find the process and stop it\nquorate member start %s -c %s"
+                                    .formatted(paths.lock(), member, cluster);
             case DIGEST_MISMATCH, BINARY_UNUSABLE ->
                     "quorate etcd list\n"
                             + "quorate etcd install VERSION  # reinstall the affected version";
             case RECORD_MISSING, RECORD_MISMATCH, RECORD_UNREADABLE ->
                     "check that the correct volume is mounted\nquorate member list -c %2$s  # compare with %1$s\nquorate member replace %3$s -c %2$s  # if the record cannot be recovered"
-                            .formatted(paths.identityRecord(), cluster, member);
+                            .formatted(paths.record(), cluster, member);
             case DATA_LOST ->
                     "if the volume is not mounted, mount it\nquorate member replace %s -c %s  # if the data is lost"
                             .formatted(member, cluster);
@@ -104,8 +116,8 @@ enum GuardRefusal {
             case DATA_NOT_PLACED ->
                     "quorate ops list  # find the interrupted restore and run it again";
             case HOST_NOT_WRITABLE ->
-                    "df -h '%s'  # check free space\nls -ld '%s'  # check permissions\nquorate doctor"
-                            .formatted(paths.parent(), paths.parent());
+                    "%1$sdf -h '%2$s'  # check free space\n%1$sls -ld '%2$s'  # check permissions\nquorate doctor"
+                            .formatted(shell, parent);
             case TOOL_MISSING ->
                     "install util-linux (setsid, flock) and coreutils (sha256sum, sync)";
         };

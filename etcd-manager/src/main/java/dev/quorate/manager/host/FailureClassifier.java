@@ -1,6 +1,5 @@
-package dev.quorate.manager.host.local;
+package dev.quorate.manager.host;
 
-import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberFailure.Cause;
 
 import java.util.List;
@@ -16,8 +15,8 @@ public final class FailureClassifier {
     private static final int EVIDENCE_LENGTH_MAX = 400;
     private static final String STACK_TRACE = ",\"stacktrace\":";
 
-    private static final String STARTING = MemberLog.GUARD + "starting ";
-    private static final String REFUSED = MemberLog.GUARD + "refused: ";
+    private static final String STARTING = GuardScript.LOG_PREFIX + "starting ";
+    private static final String REFUSED = GuardScript.LOG_PREFIX + "refused: ";
 
     private static final Pattern TIME = Pattern.compile("\"ts\":\"[^\"]*\",");
 

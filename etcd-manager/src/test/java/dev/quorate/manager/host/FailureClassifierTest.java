@@ -1,8 +1,7 @@
-package dev.quorate.manager.host.local;
+package dev.quorate.manager.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberFailure.Cause;
 
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,7 @@
 #                     BINARY SHA256 ARGUMENT...
 #
 # etcd cannot tell an unused data directory from one that has lost its data. A member ID that
-# restarts without its WAL can vote twice and lose acknowledged writes. The identity record next to
+# restarts without its WAL can vote twice and lose acknowledged writes. The identity record outside
 # the directory therefore decides: it permits one start with an empty directory, and that permit is
 # durably marked as used before etcd runs.
 #
@@ -115,7 +115,7 @@ case $state in
             refuse 78 HOST_NOT_WRITABLE "cannot create $data"
         used="$record.used"
         sed 's/^  "state": "[A-Z]*",$/  "state": "STARTED",/' "$record" >"$used" &&
-            durable "$used" && mv -f "$used" "$record" && durable "$parent" ||
+            durable "$used" && mv -f "$used" "$record" && durable "$(dirname "$record")" ||
             refuse 78 HOST_NOT_WRITABLE "cannot write $record"
         ;;
 esac

@@ -1,4 +1,4 @@
-package dev.quorate.manager.host.local;
+package dev.quorate.manager.host;
 
 import dev.quorate.manager.host.HostFacts.Writer;
 import dev.quorate.manager.spec.value.MemberId;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /// of frames: an 8-byte little-endian length whose highest byte encodes the padding, then a record
 /// {1: type, 2: crc, 3: data}. The rest of the file is zero. The second frame of each segment is
 /// {1: member, 2: cluster} (`server/storage/wal`, 3.4 to 3.7).
-final class WalReader {
+public final class WalReader {
     private static final Pattern SEGMENT = Pattern.compile("[0-9a-f]{16}-([0-9a-f]{16})\\.wal");
     private static final int HEADER_BYTES_MAX = 64;
     private static final int HEAD_BYTES = 256;
@@ -38,38 +38,43 @@ final class WalReader {
 
     /// Returns the index of the last entry, or of a snapshot that replaced it. Empty if the WAL is
     /// missing or not recognized.
-    static OptionalLong lastIndex(Path wal) throws IOException {
+    public static OptionalLong lastIndex(Path wal) throws IOException {
         var last = lastSegment(wal);
         return last.isEmpty() ? OptionalLong.empty() : OptionalLong.of(lastIndexIn(last.get()));
     }
 
     /// Returns the member that wrote the WAL. Empty if the WAL is missing or not recognized.
-    static Optional<Writer> writer(Path wal) throws IOException {
+    public static Optional<Writer> writer(Path wal) throws IOException {
         var last = lastSegment(wal);
         return last.isEmpty() ? Optional.empty() : writerOf(last.get());
     }
 
     private static Optional<Writer> writerOf(Path segment) throws IOException {
         try (var in = Files.newInputStream(segment)) {
-            var head = ByteBuffer.wrap(in.readNBytes(HEAD_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
-            while (head.remaining() > Long.BYTES) {
-                var bytes = (int) Math.min(frameBytes(head.getLong()), head.remaining());
-                var record = head.slice(head.position(), bytes);
-                if (type(record) == METADATA) {
-                    var member = number(record, 1, 0);
-                    var cluster = number(record, 2, 0);
-                    return member == 0 || cluster == 0
-                            ? Optional.empty()
-                            : Optional.of(new Writer(new MemberId(member), cluster));
-                }
-                head.position(head.position() + bytes);
-            }
-            return Optional.empty();
+            return writer(in.readNBytes(HEAD_BYTES));
         }
     }
 
+    /// Returns the member that wrote a segment, given its first 256 bytes.
+    public static Optional<Writer> writer(byte[] start) {
+        var head = ByteBuffer.wrap(start).order(ByteOrder.LITTLE_ENDIAN);
+        while (head.remaining() > Long.BYTES) {
+            var bytes = (int) Math.min(frameBytes(head.getLong()), head.remaining());
+            var record = head.slice(head.position(), bytes);
+            if (type(record) == METADATA) {
+                var member = number(record, 1, 0);
+                var cluster = number(record, 2, 0);
+                return member == 0 || cluster == 0
+                        ? Optional.empty()
+                        : Optional.of(new Writer(new MemberId(member), cluster));
+            }
+            head.position(head.position() + bytes);
+        }
+        return Optional.empty();
+    }
+
     /// Returns the newest segment, if any.
-    static Optional<Path> lastSegment(Path wal) throws IOException {
+    public static Optional<Path> lastSegment(Path wal) throws IOException {
         try (Stream<Path> files = Files.list(wal)) {
             return files.filter(file -> SEGMENT.matcher(name(file)).matches())
                     .max(java.util.Comparator.comparing(WalReader::name));
@@ -90,7 +95,7 @@ final class WalReader {
 
     /// Returns the last index in a segment. For a segment without entries, that is the last index
     /// of the previous one.
-    static long lastIndexIn(Path segment) throws IOException {
+    public static long lastIndexIn(Path segment) throws IOException {
         var last = Math.max(0, firstIndex(segment) - 1);
         try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(segment)))) {
             while (true) {

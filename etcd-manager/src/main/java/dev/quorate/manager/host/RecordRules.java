@@ -1,0 +1,76 @@
+package dev.quorate.manager.host;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.host.IdentityRecord.State;
+
+/// Decides whether an identity record may be written.
+///
+/// @param file the record's location, for messages
+/// @param identity the new record
+public record RecordRules(String file, IdentityRecord identity) {
+    /// Returns whether the record allows a first start.
+    public boolean isPermit() {
+        return identity.state() == State.PERMITTED || identity.state() == State.PLACED;
+    }
+
+    /// Protects an existing member. A delayed manager may write long after another member has
+    /// joined from this directory, and overwriting that member's record would prevent it from ever
+    /// starting again.
+    ///
+    /// @throws OperatorException if the host belongs to another member
+    public void requireVacant(MemberRecord existing, boolean hasData) {
+        if (isPermit() && hasData) {
+            throw occupied("the data directory already contains data");
+        }
+        if (existing instanceof MemberRecord.Present(var old)) {
+            if (isPermit() && old.state() == State.JOINED) {
+                throw occupied(
+                        "%s has already joined the cluster from this directory"
+                                .formatted(old.member()));
+            }
+            if (identity.state() == State.JOINED && !old.member().equals(identity.member())) {
+                throw occupied("the existing record belongs to %s".formatted(old.member()));
+            }
+        }
+    }
+
+    /// @throws OperatorException if the existing record is corrupt or has a newer format
+    public void requireReadable(MemberRecord existing) {
+        switch (existing) {
+            case MemberRecord.Absent(), MemberRecord.Present(_) -> {}
+            case MemberRecord.Corrupt(var problem) ->
+                    throw refused(
+                            ErrorCode.RECORD_UNREADABLE,
+                            "the existing record is corrupt: " + problem,
+                            "repair the file by hand, or replace the member:\n"
+                                    + "quorate member replace %s -c %s"
+                                            .formatted(identity.member(), identity.cluster()));
+            case MemberRecord.Newer(var format) ->
+                    throw refused(
+                            ErrorCode.RECORD_NEWER,
+                            "the existing record was written by a newer version of Quorate, in"
+                                    + " format "
+                                    + format,
+                            "upgrade Quorate\nquorate version  # shows the installed version");
+        }
+    }
+
+    private OperatorException occupied(String problem) {
+        return refused(
+                ErrorCode.HOST_OCCUPIED,
+                problem,
+                "quorate cluster status -c " + identity.cluster());
+    }
+
+    private OperatorException refused(ErrorCode code, String problem, String remedy) {
+        return new OperatorException(
+                Failure.REFUSED,
+                code,
+                "cannot write the identity record %s for %s: %s"
+                        .formatted(file, identity.member(), problem),
+                "The record was not changed.",
+                remedy);
+    }
+}

@@ -1,0 +1,88 @@
+package dev.quorate.manager.host.ssh;
+
+import dev.quorate.manager.spec.HostSpec;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
+
+/// Remembers the hosts that did not answer in time, so that each costs one timeout and not one per
+/// inspection. One background thread per host tries again until the host answers or nobody asks
+/// about it.
+final class Outages implements AutoCloseable {
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+    private static final Duration UNUSED_MAX = Duration.ofMinutes(1);
+
+    private final Map<HostSpec, Outage> outages = new ConcurrentHashMap<>();
+
+    /// A call that shows whether the host answers again.
+    interface Attempt {
+        void run() throws IOException, InterruptedException;
+    }
+
+    /// @throws IOException the last error, if the host has not answered since
+    void requireNone(HostSpec host) throws IOException {
+        var outage = outages.get(host);
+        if (outage != null) {
+            outage.askedAt = System.nanoTime();
+            throw outage.error;
+        }
+    }
+
+    /// Records a failure, if it is one that takes time.
+    void report(HostSpec host, IOException error, Attempt attempt) {
+        if (isSlow(error)) {
+            var outage = new Outage(host, error, attempt);
+            if (outages.putIfAbsent(host, outage) == null) {
+                outage.thread.start();
+            }
+        }
+    }
+
+    private static boolean isSlow(IOException error) {
+        return !(error instanceof SshException failed) || failed.isTimeout();
+    }
+
+    @Override
+    public void close() {
+        outages.values().forEach(outage -> outage.thread.interrupt());
+    }
+
+    private final class Outage {
+        private final Thread thread;
+        private volatile IOException error;
+        private volatile long askedAt = System.nanoTime();
+
+        Outage(HostSpec host, IOException error, Attempt attempt) {
+            this.error = error;
+            this.thread =
+                    Thread.ofPlatform()
+                            .daemon()
+                            .name("ssh-reconnect")
+                            .unstarted(() -> {
+                                try {
+                                    while (System.nanoTime() - askedAt < UNUSED_MAX.toNanos()
+                                            && persists(attempt)) {
+                                        LockSupport.parkNanos(RETRY_DELAY.toNanos());
+                                    }
+                                } finally {
+                                    outages.remove(host);
+                                }
+                            });
+        }
+
+        private boolean persists(Attempt attempt) {
+            try {
+                attempt.run();
+                return false;
+            } catch (IOException failure) {
+                error = failure;
+                return isSlow(failure);
+            } catch (InterruptedException _) {
+                return false;
+            }
+        }
+    }
+}

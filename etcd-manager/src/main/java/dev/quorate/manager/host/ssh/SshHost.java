@@ -1,0 +1,463 @@
+package dev.quorate.manager.host.ssh;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.certs.KeyPairDirectory;
+import dev.quorate.certs.MemberFiles;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.GuardRefusal;
+import dev.quorate.manager.host.GuardScript;
+import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.Hosts;
+import dev.quorate.manager.host.IdentityFormat;
+import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.QuarantineName;
+import dev.quorate.manager.host.QuarantinedData;
+import dev.quorate.manager.host.RecordRules;
+import dev.quorate.manager.host.ssh.SshConnection.Result;
+import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.Platform;
+import dev.quorate.manager.release.ReleaseProgress;
+import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.HostPath;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Runs one cluster's members as systemd units on servers. Each operation calls a function of
+/// `read.sh` or `change.sh` over SSH.
+public final class SshHost implements Hosts {
+    private static final String READ = script("read.sh");
+    private static final String CHANGE = script("change.sh");
+
+    /// The exit code of `fail` in `common.sh`.
+    private static final int REFUSED = 3;
+
+    private static final Duration READ_MAX = Duration.ofSeconds(30);
+    private static final Duration CHANGE_MAX = Duration.ofMinutes(2);
+
+    /// Long, because each inspection that is given up leaves a blocked process on a host whose disk
+    /// hangs.
+    private static final Duration BACKGROUND_MAX = Duration.ofMinutes(10);
+
+    private final Owner owner;
+    private final ServerLayout layout;
+    private final Outages outages;
+    private final Optional<Fence> fence;
+
+    /// The cluster whose members run on the servers.
+    ///
+    /// @param certificates returns a member's certificates in the state directory
+    public record Owner(
+            Path stateRoot,
+            String cluster,
+            String clusterUid,
+            Function<String, MemberFiles> certificates,
+            InstantSource clock) {}
+
+    public SshHost(Owner owner) {
+        this(owner, new Outages(), Optional.empty());
+    }
+
+    private SshHost(Owner owner, Outages outages, Optional<Fence> fence) {
+        this.owner = owner;
+        this.layout = new ServerLayout(owner.cluster());
+        this.outages = outages;
+        this.fence = fence;
+    }
+
+    @Override
+    public SshHost fenced(Fence lock) {
+        return new SshHost(owner, outages, Optional.of(lock));
+    }
+
+    @Override
+    public HostFacts inspect(HostSpec host) throws IOException {
+        return facts(ServerFacts.parse(host, layout, read(host, READ_MAX, "inspect")));
+    }
+
+    @Override
+    public Optional<HostFacts> inspect(HostSpec host, Duration deadline)
+            throws IOException, InterruptedException {
+        try {
+            return Optional.of(
+                    facts(ServerFacts.parse(host, layout, read(host, deadline, "inspect"))));
+        } catch (ClosedByInterruptException _) {
+            var _ = Thread.interrupted();
+            throw new InterruptedException();
+        } catch (SshException failed) {
+            if (failed.error().code() == ErrorCode.SSH_TIMEOUT) {
+                return Optional.empty();
+            }
+            throw failed;
+        }
+    }
+
+    private HostFacts facts(ServerFacts found) throws SshException {
+        try {
+            return found.facts(owner.clock().instant());
+        } catch (IllegalArgumentException malformed) {
+            throw unreadable(found.host(), "unexpected output: " + malformed.getMessage());
+        }
+    }
+
+    @Override
+    public boolean reaches(HostSpec from, HostSpec to, Duration deadline) throws IOException {
+        var seconds = Double.toString(Math.max(100, deadline.toMillis() / 2) / 1000.0);
+        return read(
+                        from,
+                        deadline,
+                        "reaches",
+                        to.address(),
+                        Integer.toString(to.peerPort()),
+                        seconds)
+                .strip()
+                .equals("yes");
+    }
+
+    @Override
+    public void writeRecord(HostSpec host, IdentityRecord identity) throws IOException {
+        var found = ServerFacts.parse(host, layout, read(host, READ_MAX, "inspect"));
+        var rules = new RecordRules(host.name() + ":" + layout.record(), identity);
+        rules.requireVacant(found.record(), facts(found).data() != HostFacts.Data.NONE);
+        rules.requireReadable(found.record());
+        var written =
+                identity.state() == IdentityRecord.State.JOINED
+                        ? identity.withDevice(found.device().number())
+                        : identity;
+        change(
+                host,
+                "write the identity record of " + identity.member(),
+                "write_record",
+                new String(IdentityFormat.write(written), StandardCharsets.US_ASCII),
+                found.value("record"),
+                rules.isPermit() ? "permit" : "update");
+    }
+
+    @Override
+    public void start(HostSpec host, LaunchSpec wanted) throws IOException, InterruptedException {
+        var launch = installBinary(host, wanted);
+        var member = launch.identity().member();
+        var call =
+                new ArrayList<>(
+                        List.of(
+                                "start",
+                                layout.unitFile(host),
+                                GuardScript.resource("ssh/launch.sh"),
+                                GuardScript.text(),
+                                layout.arguments(host, launch)));
+        call.addAll(certificates(member, owner.certificates().apply(member)));
+        var result = runFenced(host, call, _ -> {}, CHANGE_MAX);
+        var refusal = GuardRefusal.of(result.exitCode());
+        if (refusal.isPresent()) {
+            throw refusal.get()
+                    .toException(
+                            launch,
+                            layout.guardPaths(host),
+                            reason(result).replace(GuardScript.LOG_PREFIX, ""),
+                            sudo(host));
+        }
+        succeeded(host, "start " + member, result);
+    }
+
+    /// Uploads etcd for the host's architecture, unless the host has it.
+    ///
+    /// @return the launch with the binary's path and digest on the host
+    private LaunchSpec installBinary(HostSpec host, LaunchSpec launch)
+            throws IOException, InterruptedException {
+        var version = launch.version();
+        var found = read(host, READ_MAX, "binaries", ServerLayout.binaries(version));
+        var platform = Platform.of("linux", found.lines().findFirst().orElse(""));
+        var source = launch.binary();
+        var digest = launch.binarySha256();
+        if (!platform.equals(Machine.current().platform())) {
+            var other =
+                    new EtcdReleases(Machine.current(), Clock.systemUTC())
+                            .obtain(version, platform, ReleaseProgress.SILENT);
+            source = other.verified(EtcdBinary.ETCD);
+            digest = other.digest(EtcdBinary.ETCD).hex();
+        }
+        var target = ServerLayout.binary(version, digest);
+        if (!found.contains(digest + "  " + target)) {
+            upload(
+                    host,
+                    "install etcd " + version,
+                    Upload.of(source, "etcd"),
+                    "install_binary",
+                    target,
+                    digest + "  etcd\n");
+        }
+        return new LaunchSpec(
+                version, Path.of(target), digest, launch.arguments(), launch.identity());
+    }
+
+    @Override
+    public void installCertificates(HostSpec host, String member, MemberFiles files)
+            throws IOException {
+        var call = new ArrayList<>(List.of("install_certificates"));
+        call.addAll(certificates(member, files));
+        change(host, "install the certificates of " + member, call.toArray(String[]::new));
+    }
+
+    private List<String> certificates(String member, MemberFiles files) throws IOException {
+        var arguments = new ArrayList<>(List.of(member));
+        arguments.addAll(keyPair(files.peer(), layout.certificates().peer()));
+        arguments.addAll(keyPair(files.server(), layout.certificates().server()));
+        return arguments;
+    }
+
+    private static List<String> keyPair(KeyPairDirectory local, KeyPairDirectory remote)
+            throws IOException {
+        var _ = local.read();
+        // Resolved once, so that a concurrent renewal cannot mix two generations.
+        var certificate = local.certificateFile().toRealPath();
+        var arguments = new ArrayList<>(List.of(remote.directory().toString()));
+        for (var file : List.of(local.certificateFile(), local.keyFile(), local.trustedFile())) {
+            var name = String.valueOf(file.getFileName());
+            arguments.addAll(List.of(name, Files.readString(certificate.resolveSibling(name))));
+        }
+        return arguments;
+    }
+
+    @Override
+    public void stop(HostSpec host, Duration timeout) throws IOException {
+        change(host, "stop etcd", "stop", Long.toString(timeout.toSeconds()));
+    }
+
+    @Override
+    public Optional<HostPath> quarantine(HostSpec host, String reason) throws IOException {
+        var name = QuarantineName.of(owner.clock().instant(), reason).toString();
+        return Optional.of(change(host, "quarantine the data", "quarantine", name))
+                .filter(path -> !path.isEmpty())
+                .map(HostPath::new);
+    }
+
+    @Override
+    public void installData(HostSpec host, Path preparedMember) throws IOException {
+        // As on the local host, a missing source means that an earlier call has moved it.
+        if (Files.exists(preparedMember) || inspect(host).data() != HostFacts.Data.PRESENT) {
+            var files = Upload.of(preparedMember, "member");
+            upload(host, "install restored data", files, "install_data", files.checksums());
+            DurableFiles.deleteTree(preparedMember);
+        }
+    }
+
+    @Override
+    public List<String> log(HostSpec host, int linesMax) throws IOException {
+        return HostFacts.logLines(read(host, READ_MAX, "log", Integer.toString(linesMax)));
+    }
+
+    /// Does nothing, because journald rotates its own files.
+    @Override
+    public void rotateLog(HostSpec host) {}
+
+    @Override
+    public List<QuarantinedData> listQuarantined(HostSpec host) throws IOException {
+        return read(host, READ_MAX, "quarantined")
+                .lines()
+                .map(line -> line.split(" ", -1))
+                .filter(fields -> fields.length == 3 && fields[1].matches("\\d+"))
+                .flatMap(fields ->
+                        QuarantineName.parse(fields[0]).stream()
+                                .map(name ->
+                                        new QuarantinedData(
+                                                host.dataDir().resolve(fields[0]),
+                                                Long.parseLong(fields[1]),
+                                                name.when(),
+                                                name.reason(),
+                                                fields[2].isEmpty()
+                                                        ? new MemberRecord.Absent()
+                                                        : IdentityFormat.read(
+                                                                Base64.getDecoder()
+                                                                        .decode(fields[2])))))
+                .sorted(
+                        Comparator.comparing(QuarantinedData::when)
+                                .thenComparing(QuarantinedData::name))
+                .toList();
+    }
+
+    @Override
+    public void purgeQuarantined(HostSpec host, String name) throws IOException {
+        var action = "delete the quarantined data";
+        if (QuarantineName.parse(name).isEmpty()) {
+            throw refused(
+                    host,
+                    action,
+                    ErrorCode.QUARANTINE_NOT_FOUND,
+                    "%s contains no quarantined data named '%s'".formatted(host.dataDir(), name));
+        }
+        change(host, action, "purge", name);
+    }
+
+    /// Stops reconnecting. A shared connection ends by itself when no process has used it for a
+    /// while.
+    @Override
+    public void close() {
+        outages.close();
+    }
+
+    private String read(HostSpec host, Duration deadline, String... call) throws IOException {
+        outages.requireNone(host);
+        Result result;
+        try {
+            result = run(host, READ, "-", List.of(call), _ -> {}, deadline);
+        } catch (IOException failure) {
+            outages.report(
+                    host,
+                    failure,
+                    () -> run(host, READ, "-", List.of("inspect"), _ -> {}, BACKGROUND_MAX));
+            throw failure;
+        }
+        if (result.exitCode() != 0) {
+            throw unreadable(host, reason(result));
+        }
+        return result.out();
+    }
+
+    private String change(HostSpec host, String action, String... call) throws IOException {
+        return succeeded(host, action, runFenced(host, List.of(call), _ -> {}, CHANGE_MAX));
+    }
+
+    private void upload(HostSpec host, String action, Upload files, String... call)
+            throws IOException {
+        succeeded(
+                host,
+                action,
+                runFenced(host, List.of(call), files, CHANGE_MAX.plus(files.transferTime())));
+    }
+
+    /// If the host has seen a higher epoch, either this process has lost the lock, or the state
+    /// directory was restored from a copy and the epoch must continue above the host's.
+    private Result runFenced(
+            HostSpec host, List<String> call, SshConnection.Payload payload, Duration deadline)
+            throws IOException {
+        var stale = ErrorCode.LOCK_LOST + " ";
+        while (true) {
+            var result =
+                    run(
+                            host,
+                            CHANGE,
+                            fence.map(lock -> Long.toString(lock.epoch())).orElse("-"),
+                            call,
+                            payload,
+                            deadline);
+            if (result.exitCode() != REFUSED || !result.out().startsWith(stale)) {
+                return result;
+            }
+            fence.orElseThrow()
+                    .raiseAbove(Long.parseLong(result.out().substring(stale.length()).strip()));
+        }
+    }
+
+    private Result run(
+            HostSpec host,
+            String script,
+            String epoch,
+            List<String> call,
+            SshConnection.Payload payload,
+            Duration deadline)
+            throws IOException {
+        var arguments =
+                new ArrayList<>(
+                        List.of(owner.cluster(), owner.clusterUid(), epoch, host.dataDir().text()));
+        arguments.addAll(call);
+        try {
+            return new SshConnection(host, owner.stateRoot(), "-c " + owner.cluster())
+                    .run(script, arguments, payload, deadline);
+        } catch (InterruptedException _) {
+            // The local host reports an interrupted file operation in the same way.
+            Thread.currentThread().interrupt();
+            throw new ClosedByInterruptException();
+        }
+    }
+
+    private String succeeded(HostSpec host, String action, Result result) {
+        if (result.exitCode() == 0) {
+            return result.out();
+        }
+        var code =
+                result.exitCode() == REFUSED && result.out().contains(" ")
+                        ? ErrorCode.valueOf(result.out().split(" ", 2)[0])
+                        : ErrorCode.HOST_NOT_WRITABLE;
+        throw refused(host, action, code, reason(result));
+    }
+
+    private OperatorException refused(HostSpec host, String action, ErrorCode code, String reason) {
+        var failure =
+                switch (code) {
+                    case DATA_IN_USE, DATA_PRESENT, HOST_OCCUPIED -> Failure.REFUSED;
+                    case QUARANTINE_NOT_FOUND -> Failure.NOT_FOUND;
+                    case UPLOAD_MISMATCH -> Failure.MISMATCH;
+                    case START_STUCK, HOST_UNRESPONSIVE -> Failure.TIMED_OUT;
+                    default -> Failure.HOST_ACCESS;
+                };
+        var remedy =
+                switch (failure) {
+                    case REFUSED ->
+                            "quorate member list -c %s  # shows what is on each host"
+                                    .formatted(owner.cluster());
+                    case NOT_FOUND -> "quorate member quarantine list -c " + owner.cluster();
+                    default ->
+                            "%1$sjournalctl -n 50\n%1$sdf -h\nthen run the same command again"
+                                    .formatted(sudo(host));
+                };
+        return new OperatorException(
+                failure,
+                code,
+                "cannot %s on host %s: %s".formatted(action, host.name(), reason),
+                "No data was deleted.",
+                remedy);
+    }
+
+    private static SshException unreadable(HostSpec host, String reason) {
+        return failures(host)
+                .failure(ErrorCode.HOST_INSPECTION_FAILED, reason, sudo(host) + "systemctl status");
+    }
+
+    /// Returns the script's own message, or else the first error, because later ones are its
+    /// consequences.
+    private static String reason(Result result) {
+        var text =
+                result.exitCode() == REFUSED && result.out().contains(" ")
+                        ? result.out().split(" ", 2)[1]
+                        : result.err();
+        return Text.printable(
+                text.strip().lines().findFirst().orElse("exit code " + result.exitCode()));
+    }
+
+    /// Returns the prefix with which an operator runs a command on the host.
+    private static String sudo(HostSpec host) {
+        return failures(host).login() + " sudo ";
+    }
+
+    private static SshFailures failures(HostSpec host) {
+        return new SshFailures(host.ssh().orElseThrow());
+    }
+
+    /// Leaves out comments and indentation, because the remote shell reads the script one byte at a
+    /// time.
+    private static String script(String name) {
+        var text =
+                GuardScript.resource("ssh/common.sh")
+                        + GuardScript.resource("ssh/" + name)
+                        + "\"$@\"\n";
+        return text.replaceAll("(?m)^ *#.*\n", "").replaceAll("(?m)^ +", "");
+    }
+}

@@ -1,0 +1,279 @@
+# The functions that change a server. Each can be interrupted at any point and run again.
+
+durable() {
+    sync "$@" 2>/dev/null || sync
+}
+
+directory() {
+    [ ! -d "$1/" ] || return 0
+    directory "${1%/*}"
+    mkdir -m 0755 "$1"
+    durable "${1%/*}/"
+}
+
+# put FILE MODE OWNER CONTENT. The draft is in a directory that only root can write.
+put() {
+    draft=${1%/*}
+    draft=${draft%/guard}/.quorate-$cluster.new
+    printf %s "$4" >"$draft"
+    chmod "$2" "$draft"
+    chown "$3:" "$draft"
+    durable "$draft"
+    mv -fT "$draft" "$1"
+    durable "${1%/*}"
+}
+
+# Takes the lock for changes, and rejects a manager that has lost the cluster lock. The epoch is the target of a
+# symbolic link, which can be written on a full disk.
+fence() {
+    directory "$state"
+    exec 8>>"$state/change.lock"
+    flock -w 40 8 || fail HOST_UNRESPONSIVE "an earlier change still holds $state/change.lock"
+    [ "$epoch" != - ] || return 0
+    accepted=$(readlink "$state/epoch.$cluster_uid") || accepted=0
+    [ "$epoch" -ge "$accepted" ] || fail LOCK_LOST "$accepted"
+    if [ "$epoch" != "$accepted" ]; then
+        ln -sfT "$epoch" "$state/epoch.new"
+        mv -fT "$state/epoch.new" "$state/epoch.$cluster_uid"
+        durable "$state"
+    fi
+}
+
+create_user() {
+    getent passwd $user >/dev/null ||
+        useradd --system --user-group --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin $user
+    [ -d "$state/guard" ] || { mkdir "$state/guard" && durable "$state"; }
+    chown -h $user: "$state/guard"
+    [ -e "$state/guard/lock" ] || put "$state/guard/lock" 0600 $user ''
+}
+
+# Takes the lock that the start guard and etcd hold.
+lock_data() {
+    pid=$(etcd_on "$data")
+    [ -z "$pid" ] || fail DATA_IN_USE "etcd (PID $pid) is running on $data"
+    [ -e "$state/guard/lock" ] || return 0
+    exec 9<"$state/guard/lock"
+    flock -w 2 9 || fail DATA_IN_USE "$data is in use by another process"
+}
+
+# Gives the data directory to etcd's user, unless it has files that may belong to something else.
+own_data() {
+    directory "$data"
+    if [ "$(stat -L -c %U "$data")" != $user ]; then
+        foreign=$(find "$data/" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name 'quarantine-*' -print -quit)
+        [ -z "$foreign" ] || fail HOST_OCCUPIED "$data belongs to another user and contains $foreign"
+        chown $user: "$data"
+    fi
+    chmod 0700 "$data"
+    durable "$data"
+}
+
+# write_record CONTENT PREVIOUS KIND. The manager has checked that CONTENT may replace PREVIOUS (base64).
+write_record() {
+    fence
+    create_user
+    if [ "$3" = permit ]; then
+        lock_data
+        [ ! -e "$data/member" ] || fail HOST_OCCUPIED "the data directory already contains data"
+        own_data
+    fi
+    [ "$(base64 -w 0 "$record" 2>/dev/null)" = "$2" ] || fail HOST_OCCUPIED "the record has just changed"
+    put "$record" 0600 $user "$1"
+}
+
+# receive DIRECTORY CHECKSUMS. Unpacks standard input into $incoming. Other changes may run meanwhile, so the epoch
+# is checked again afterwards.
+receive() {
+    rm -rf "$1/.incoming-$cluster".*
+    incoming=$(mktemp -d "$1/.incoming-$cluster.XXXXXX")
+    trap 'rm -rf "$incoming"' EXIT
+    trap 'exit 1' HUP PIPE TERM
+    exec 8>&- 9>&-
+    tar -xz --no-same-owner -C "$incoming"
+    (cd "$incoming" && printf %s "$2" | sha256sum --status -c) ||
+        fail UPLOAD_MISMATCH "the uploaded files do not match their SHA-256 digests"
+    find "$incoming" -exec sync {} +
+    fence
+}
+
+# install_binary FILE CHECKSUMS
+install_binary() {
+    fence
+    directory "${1%/*}"
+    receive "${1%/*}" "$2"
+    chmod 0755 "$incoming/etcd"
+    mv -fT "$incoming/etcd" "$1"
+    durable "$1" "${1%/*}"
+}
+
+require_no_data() {
+    lock_data
+    [ ! -e "$data/member" ] || fail DATA_PRESENT "$data/member already exists"
+}
+
+install_data() {
+    fence
+    create_user
+    require_no_data
+    own_data
+    receive "$data" "$1"
+    require_no_data
+    chown -hR $user: "$incoming/member"
+    mv -T "$incoming/member" "$data/member"
+    durable "$data"
+}
+
+# key_pair DIRECTORY, then three times FILE CONTENT. etcd reads the files through the link "current".
+key_pair() {
+    pair=$1
+    shift
+    generation=$(printf %s "$*" | sha256sum | cut -c 1-16)
+    directory "$pair/$generation"
+    for _ in 1 2 3; do
+        [ "$(cat "$pair/$generation/$1" 2>/dev/null && echo .)" = "$2." ] || put "$pair/$generation/$1" 0600 $user "$2"
+        shift 2
+    done
+    if [ "$(readlink "$pair/current")" != "$generation" ]; then
+        ln -sfT "$generation" "$pair/next"
+        mv -fT "$pair/next" "$pair/current"
+        durable "$pair"
+        find "$pair" -mindepth 1 -maxdepth 1 -type d ! -name "$generation" -exec rm -r {} +
+    fi
+}
+
+# install_certificates MEMBER, then the arguments of key_pair twice
+install_certificates() {
+    fence
+    grep -qsxF "  \"member\": \"$1\"," "$record" || return 0
+    key_pair "$2" "$3" "$4" "$5" "$6" "$7" "$8"
+    shift 8
+    key_pair "$@"
+}
+
+# start UNIT LAUNCHER GUARD ARGUMENTS, then the arguments of install_certificates. Exits with the guard's code if the
+# guard refuses.
+start() {
+    fence
+    create_user
+    directory "$config"
+    if grep -qsxF '  "state": "PERMITTED",' "$record" && [ ! -e "$data/member" ]; then own_data; fi
+    put "$config/launch.sh" 0644 root "$2"
+    put "$config/start-guard.sh" 0644 root "$3"
+    put "$config/arguments" 0644 root "$4"
+    put "$unit_file" 0644 root "$1"
+    put "$config/checksums" 0644 root "$(sha256sum "$unit_file" "$config/launch.sh" "$config/start-guard.sh" "$config/arguments")"
+    shift 4
+    install_certificates "$@"
+    for drop_in in /etc/systemd/system*/"$unit".d/*.conf /run/systemd/system*/"$unit".d/*.conf; do
+        [ ! -e "$drop_in" ] || mv -fT "$drop_in" "$drop_in.disabled"
+    done
+    systemctl -q --no-reload enable "$unit"
+    durable "${enabled%/*}"
+    systemctl daemon-reload
+    : >"/run/$unit.started"
+    find_member
+    if [ -z "$pid" ]; then
+        systemctl reset-failed "$unit" 2>/dev/null || true
+        systemctl start "$unit"
+    fi
+    await 15 guard_has_finished || fail START_STUCK "the start guard has not finished after 15s; the disk may be hanging"
+    status=$(property ExecMainStatus)
+    if [ -z "$pid" ] && [ "$(property ExecMainCode)" = 1 ] && [ "$status" -ge 70 ]; then
+        journalctl --sync || true
+        member_output 1 >&2
+        [ "$status" -lt 200 ] || fail STEP_FAILED "systemd cannot run $unit (status $status)"
+        exit "$status"
+    fi
+}
+
+guard_has_finished() {
+    find_member
+    [ -z "$pid" ] || grep -qsx etcd "/proc/$pid/comm"
+}
+
+has_exited() {
+    find_member
+    [ -z "$pid" ]
+}
+
+# await SECONDS FUNCTION
+await() {
+    read -r now _ </proc/uptime
+    deadline=$((${now%.*} + $1))
+    until "$2"; do
+        read -r now _ </proc/uptime
+        [ "${now%.*}" -le "$deadline" ] || return 1
+        sleep 0.1
+    done
+}
+
+disable() {
+    [ ! -L "$enabled" ] || { rm "$enabled" && durable "${enabled%/*}"; }
+    # This fails if there is no unit.
+    systemctl --no-block stop "$unit" 2>/dev/null || true
+}
+
+# stop SECONDS
+stop() {
+    fence
+    disable
+    pid=$(etcd_on "$data")
+    [ -z "$pid" ] || grep -qsF "/$unit" "/proc/$pid/cgroup" || kill "$pid" || true
+    await "$1" has_exited || kill -KILL "$pid" || true
+    await 10 has_exited || fail PROCESS_STUCK "etcd (PID $pid) did not exit within 10s after SIGKILL"
+}
+
+# quarantine NAME. Prints the directory. The order of the steps is that of Quarantine.java, and so is the choice of
+# the directory that an interrupted call has left.
+quarantine() {
+    fence
+    # A removed member exits at once, each time that systemd restarts it.
+    await 2 has_exited || fail DATA_IN_USE "etcd (PID $pid) is running on $data"
+    disable
+    await 10 has_exited || true
+    lock_data
+    if [ -e "$unit_file" ] || [ -e "$config" ]; then
+        rm -rf "$unit_file" "$config"
+        systemctl daemon-reload
+        systemctl reset-failed "$unit" 2>/dev/null || true
+    fi
+    has_data=
+    case $(stat -c %F "$data/member" 2>&1) in *'No such file or directory') ;; *) has_data=yes ;; esac
+    [ -n "$has_data" ] || [ -e "$record" ] || return 0
+    target=
+    for old in "$data"/quarantine-[0-9]*Z-*; do
+        [ -d "$old" ] && [ ! -L "$old" ] || continue
+        if [ -e "$old/quorate.json" ]; then
+            [ "$(sha256sum <"$old/quorate.json")" = "$(cat "$record" 2>/dev/null | sha256sum)" ] || continue
+            [ -z "$has_data" ] || [ ! -e "$old/member" ] || continue
+        else
+            [ ! -e "$old/member" ] || continue
+        fi
+        target=$old
+    done
+    if [ -z "$target" ]; then
+        directory "$data"
+        target=$data/$1 number=1
+        while [ -e "$target" ]; do target=$data/$1-$((number += 1)); done
+        mkdir "$target"
+        durable "$data"
+    fi
+    if [ -e "$record" ]; then
+        content=$(cat "$record" && echo .)
+        put "$target/quorate.json" 0600 root "${content%.}"
+    fi
+    [ -z "$has_data" ] || mv -T "$data/member" "$target/member"
+    durable "$target" "$data"
+    rm -rf "$record" "$data/.incoming-$cluster".*
+    [ ! -d "$state/guard" ] || durable "$state/guard"
+    printf %s "$target"
+}
+
+purge() {
+    fence
+    [ -d "$data/$1" ] && [ ! -L "$data/$1" ] || fail QUARANTINE_NOT_FOUND "$data contains no quarantined data named '$1'"
+    pid=$(etcd_on "$data/$1")
+    [ -z "$pid" ] || fail DATA_IN_USE "etcd (PID $pid) is running on $data/$1"
+    rm -rf --one-file-system "${data:?}/$1"
+    durable "$data"
+}

@@ -1,0 +1,87 @@
+# The functions that change nothing on a server.
+
+# Prints KEY=VALUE lines for ServerFacts.java. The process comes first, because a start changes the record and the data.
+inspect() {
+    properties=$(systemctl show -p MainPID,SubState,NRestarts,ExecMainStartTimestampMonotonic,DropInPaths "$unit")
+    printf '%s\n' "$properties"
+    pid=${properties#*MainPID=}
+    pid=${pid%%[!0-9]*}
+    [ "$pid" != 0 ] || pid=$(etcd_on "$data")
+    name=
+    if [ -n "$pid" ] && read -r stat <"/proc/$pid/stat" && read -r name <"/proc/$pid/comm"; then
+        printf 'pid=%s\nstat=%s\n' "$pid" "${stat##*) }"
+    fi
+    [ "$name" != etcd ] || head -c 1000000 "/proc/$pid/cmdline" | encoded commandLine
+    [ ! -f "$config/arguments" ] || encoded arguments <"$config/arguments"
+    read -r uptime _ </proc/uptime
+    read -r boot </proc/sys/kernel/random/boot_id
+    printf 'uptime=%s\nboot=%s\n' "$uptime" "$boot"
+
+    # A failed disk must not look like a missing file.
+    case $(stat -c %F "$record" 2>&1) in
+        *'No such file or directory') ;;
+        *) content=$(head -c 5000 "$record" && echo .) && printf %s "${content%.}" | encoded record || exit 1 ;;
+    esac
+    case $(stat -L -c %F "$data/member" 2>&1) in
+        directory)
+            found=PARTIAL
+            for segment in "$data"/member/wal/*.wal; do :; done
+            if [ -e "$segment" ]; then
+                found=PRESENT
+                head -c 256 "$segment" | encoded wal
+            elif ls "$data/member/wal" 2>&1 >/dev/null | grep -qv 'No such file or directory'; then
+                found=UNREADABLE
+            fi
+            ;;
+        *'No such file or directory') [ -L "$data/member" ] || { [ -L "$data" ] && [ ! -e "$data" ]; } && found=UNREADABLE || found=NONE ;;
+        *) found=UNREADABLE ;;
+    esac
+    echo "data=$found"
+    near=$data
+    until [ -e "$near/" ]; do near=${near%/*}; done
+    stat -c device=%d "$near/"
+    stat -f -c 'free=%a %S' "$near/"
+
+    [ -L "$enabled" ] || echo disabled=yes
+    [ ! -L "$state/epoch.$cluster_uid" ] || echo "epoch=$(readlink "$state/epoch.$cluster_uid")"
+    [ ! -f "$config/checksums" ] || sha256sum --quiet -c "$config/checksums" 2>/dev/null | encoded edited
+    if [ -z "$name" ] && [ -e "$record" ]; then
+        member_output 1000 | tail -c 262144 | encoded log
+        if [ ! -w "$near/" ] || [ ! -w "$state" ] || findmnt -no OPTIONS -T "$near/" | grep -q emergency_ro; then
+            echo readOnly=yes
+        fi
+    fi
+}
+
+log() {
+    journalctl -qa -o cat -n "$1" -u "$unit" | tail -c 8000000
+}
+
+# Prints the architecture, and the digests of the binaries in the directory $1.
+binaries() {
+    uname -m
+    sha256sum "$1"/*/etcd 2>/dev/null || true
+}
+
+quarantined() {
+    for directory in "$data"/quarantine-*; do
+        [ -d "$directory" ] && [ ! -L "$directory" ] || continue
+        printf '%s %s ' "${directory##*/}" "$(du -sb "$directory" | cut -f 1)"
+        head -c 5000 "$directory/quorate.json" 2>/dev/null | base64 -w 0
+        echo
+    done
+}
+
+# reaches ADDRESS PORT SECONDS. A name that cannot be resolved says nothing about the machine.
+reaches() {
+    case $1 in
+        *:*) ;;
+        *[!0-9.]*) timeout "$3" getent ahosts "$1" >/dev/null || fail HOST_UNREACHABLE "cannot resolve $1" ;;
+    esac
+    result=$(timeout "$3" bash -c 'exec 3<>"/dev/tcp/$1/$2"' - "$1" "$2" 2>&1; echo "exit $?")
+    case $result in
+        *'exit 0' | *'Connection refused'*) echo yes ;;
+        *'exit 124' | *'No route to host'*) echo no ;;
+        *) fail HOST_UNREACHABLE "$result" ;;
+    esac
+}
