@@ -27,7 +27,7 @@ import java.io.IOException;
             "Exits with 3 if there are warnings, with 4 if a check fails, and with 15 if SSH or"
                     + " sudo fails."
         },
-        footer = {"  quorate host check -f prod.yaml", "  quorate host check -c prod -o json"})
+        footer = {"  quorate host check -c prod", "  quorate host check -f prod.yaml -o json"})
 public final class HostCheckCommand extends BaseCommand {
     @ArgGroup private SpecSource source = new SpecSource();
     @Mixin private OutputOptions output;

@@ -27,7 +27,11 @@ import java.util.Locale;
                 + " in the spec's ssh.knownHosts, or else in the state directory.",
             "Exits with 15 if a key has changed or a host is unreachable."
         },
-        footer = {"  quorate host trust -f prod.yaml", "  quorate host trust -c prod --replace h2"})
+        footer = {
+            "  quorate host trust -c prod",
+            "  quorate host trust -f prod.yaml",
+            "  quorate host trust -c prod --replace h2"
+        })
 public final class HostTrustCommand extends ChangeCommand {
     @ArgGroup private SpecSource source = new SpecSource();
 
