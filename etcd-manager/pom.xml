@@ -202,6 +202,8 @@
                         <configuration>
                             <includes>
                                 <include>dev/quorate/manager/simulation/**</include>
+                                <include>dev/quorate/manager/host/HostContract*</include>
+                                <include>dev/quorate/manager/host/local/FakeMember*</include>
                             </includes>
                         </configuration>
                     </execution>

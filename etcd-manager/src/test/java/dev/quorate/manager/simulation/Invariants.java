@@ -70,7 +70,9 @@ final class Invariants {
 
     /// Called before the start guard allows a start.
     void beforeGuardedStart(Machine machine, EtcdStartup start) {
-        data.beforeGuardedStart(machine, start);
+        if (!disabled) {
+            data.beforeGuardedStart(machine, start);
+        }
     }
 
     /// Called before a member runs.
@@ -89,7 +91,9 @@ final class Invariants {
 
     /// Called before a process changes something on a machine.
     void beforeHostChange(SimulatedProcess program) {
-        operations.checkHoldsLock(program);
+        if (!disabled) {
+            operations.checkHoldsLock(program);
+        }
     }
 
     void journaled(SimulatedProcess program, String operation, JournalEntry entry) {
@@ -124,17 +128,23 @@ final class Invariants {
 
     /// Called before a member is stopped.
     void stopping(SimulatedProcess program, Machine machine) {
-        membership.stopping(program, machine);
+        if (!disabled) {
+            membership.stopping(program, machine);
+        }
     }
 
     /// Called before data is quarantined.
     void beforeQuarantine(SimulatedProcess program, Machine machine) {
-        data.beforeQuarantine(program, machine);
+        if (!disabled) {
+            data.beforeQuarantine(program, machine);
+        }
     }
 
     /// Called before an identity record is written.
     void beforeRecordWrite(SimulatedProcess program, Machine machine, IdentityRecord identity) {
-        data.beforeRecordWrite(program, machine, identity);
+        if (!disabled) {
+            data.beforeRecordWrite(program, machine, identity);
+        }
     }
 
     /// Runs the cheap checks that follow every event.

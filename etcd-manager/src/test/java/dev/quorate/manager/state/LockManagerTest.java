@@ -36,6 +36,32 @@ class LockManagerTest {
         locks = new FileLockManager(directory);
     }
 
+    @Test
+    void continuesAboveAnEpochThatHostsHaveSeen() throws IOException {
+        try (var lock = locks.take(Role.OPERATION, "first", "ann")) {
+            lock.raiseAbove(41);
+            lock.check();
+            assertThat(lock.epoch()).isEqualTo(42);
+            assertThatThrownBy(() -> locks.take(Role.OPERATION, "second", "bob"))
+                    .hasMessageContaining("first by ann");
+        }
+        try (var next = locks.take(Role.OPERATION, "second", "bob")) {
+            assertThat(next.epoch()).isEqualTo(43);
+        }
+    }
+
+    @Test
+    void holderThatLostTheLockCannotRaiseItsEpoch() throws IOException {
+        try (var lock = locks.take(Role.OPERATION, "first", "ann")) {
+            leave(2, ProcessHandle.current().pid(), Optional.empty(), Instant.now());
+            assertThatThrownBy(() -> lock.raiseAbove(2))
+                    .isInstanceOfSatisfying(
+                            OperatorException.class,
+                            lost -> assertThat(lost.code()).isEqualTo(ErrorCode.LOCK_LOST));
+            assertThat(file(3)).doesNotExist();
+        }
+    }
+
     private Path file(long epoch) {
         return directory.resolve("operation.lock.%010d.json".formatted(epoch));
     }

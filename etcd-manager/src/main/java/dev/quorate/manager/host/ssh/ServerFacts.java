@@ -18,6 +18,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -67,7 +68,7 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
                         && values.containsKey("record")
                         && (values.containsKey("readOnly")
                                 || free < HostFacts.QUARANTINE_BYTES_MIN),
-                java.util.Optional.of(
+                Optional.of(
                         new HostFacts.Unit(
                                 (int) number("NRestarts"), drift(!stopped), number("epoch"))));
     }
@@ -88,7 +89,9 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
 
     private MemberProcess process(Instant now) {
         var stat = value("stat").split(" ", -1);
-        if (stat.length <= START_TIME && !value("SubState").startsWith("auto-restart")) {
+        // A process that exited during the inspection may be restarted too.
+        var restarting = value("SubState").startsWith("auto-restart") || number("MainPID") != 0;
+        if (stat.length <= START_TIME && !restarting) {
             return new MemberProcess.None();
         }
         var afterBoot =

@@ -78,7 +78,7 @@ reaches() {
         *:*) ;;
         *[!0-9.]*) timeout "$3" getent ahosts "$1" >/dev/null || fail HOST_UNREACHABLE "cannot resolve $1" ;;
     esac
-    result=$(timeout "$3" bash -c 'exec 3<>"/dev/tcp/$1/$2"' - "$1" "$2" 2>&1; echo "exit $?")
+    result=$(timeout "$3" bash -c 'exec 3<>"/dev/tcp/$1/$2"' - "$1" "$2" 2>&1 && echo exit 0 || echo "exit $?")
     case $result in
         *'exit 0' | *'Connection refused'*) echo yes ;;
         *'exit 124' | *'No route to host'*) echo no ;;
