@@ -258,8 +258,10 @@ public record MemberService(AppContext app) {
     /// Returns the last lines of a member's etcd log.
     public List<String> logs(Cluster cluster, String member, int lines)
             throws IOException, InterruptedException {
-        var host =
-                MemberHosts.host(cluster.observe(LOG_PROBE_TIMEOUT), member, cluster.name()).spec();
+        // A new SSH connection takes longer than the short timeout.
+        var local = cluster.spec().hosts().stream().allMatch(HostSpec::local);
+        var view = cluster.observe(local ? LOG_PROBE_TIMEOUT : AppContext.PROBE_TIMEOUT);
+        var host = MemberHosts.host(view, member, cluster.name()).spec();
         return cluster.hosts().log(host, Math.max(1, lines));
     }
 }
