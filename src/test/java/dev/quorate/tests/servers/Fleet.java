@@ -39,6 +39,7 @@ public final class Fleet {
             findmnt -rno TARGET | grep -E '^/var/lib/etcd|^/srv/' | sort -r | xargs -r umount -l
             rm -rf /etc/quorate-etcd /var/lib/quorate-etcd /var/lib/etcd /srv/* /run/quorate-etcd-* /root/.ssh
             echo 'ops ALL=(ALL) NOPASSWD:ALL' >/etc/sudoers.d/ops
+            journalctl -q --rotate; rm -f /{var,run}/log/journal/*/*@*
             systemctl start ssh
             """;
 

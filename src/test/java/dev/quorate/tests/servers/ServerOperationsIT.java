@@ -68,7 +68,7 @@ class ServerOperationsIT {
         var cluster = fleet.create(quorate, "prod", 1, 1);
         try (var writer = RecordingWriter.to(cluster)) {
             writer.stop();
-            quorate.succeed("backup", "create", "-c", "prod");
+            quorate.succeed("backup", "now", "-c", "prod");
             var spec =
                     Fleet.file(
                             quorate, fleet.spec("copy", 3, 4).replaceFirst(".*name: h1,.*\n", ""));

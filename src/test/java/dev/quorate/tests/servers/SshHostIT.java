@@ -160,12 +160,20 @@ class SshHostIT extends HostContract {
                 .isInstanceOf(ConnectException.class)
                 .hasMessageStartingWith("SSH to " + server.address());
         var begun = System.nanoTime();
-        assertThatThrownBy(this::facts).isInstanceOf(ConnectException.class);
+        assertThatThrownBy(() -> ssh.inspect(host(), Duration.ofSeconds(1)))
+                .isInstanceOf(ConnectException.class);
         assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(1));
         assertThat(ssh.reaches(other, host(), Duration.ofSeconds(8))).isFalse();
 
         server.connect();
         awaitFacts(_ -> true);
+    }
+
+    @Test
+    void missedShortDeadlineDoesNotFailCallerWithLongerOne() throws Exception {
+        assertThatThrownBy(() -> ssh.inspect(host(), Duration.ofMillis(1)))
+                .isInstanceOf(IOException.class);
+        assertThat(facts().data()).isEqualTo(Data.NONE);
     }
 
     @Test
@@ -183,7 +191,10 @@ class SshHostIT extends HostContract {
         server.succeed("mkdir -p $(dirname %1$s); mkfifo %1$s".formatted(record));
 
         assertThat(ssh.inspect(host(), Duration.ofSeconds(3))).isEmpty();
-        assertThat(ssh.inspect(host(), TIMEOUT)).isEmpty();
+        assertThat(ssh.inspect(host(), Duration.ofSeconds(3))).isEmpty();
+        assertThat(server.succeed("pgrep -cf '^head -c 5000'"))
+                .as("blocked inspections")
+                .isIn("1", "2");
         server.succeed("exec 3<>%1$s; rm %1$s".formatted(record));
         awaitFacts(_ -> true);
     }

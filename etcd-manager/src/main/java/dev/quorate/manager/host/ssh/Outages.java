@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /// Remembers the hosts that did not answer in time, so that each costs one timeout and not one per
-/// inspection. One background thread per host tries again until the host answers or nobody asks
+/// inspection. One background thread per host tries again until the host answers or no caller asks
 /// about it.
 final class Outages implements AutoCloseable {
     private static final Duration RETRY_DELAY = Duration.ofMillis(500);
@@ -22,21 +22,27 @@ final class Outages implements AutoCloseable {
         void run() throws IOException, InterruptedException;
     }
 
+    /// A host that has only missed a shorter deadline may be slow and not down, so it gets another
+    /// chance.
+    ///
     /// @throws IOException the last error, if the host has not answered since
-    void requireNone(HostSpec host) throws IOException {
+    void requireNone(HostSpec host, Duration deadline) throws IOException {
         var outage = outages.get(host);
-        if (outage != null) {
+        if (outage != null && (outage.confirmed || deadline.compareTo(outage.missed) <= 0)) {
             outage.askedAt = System.nanoTime();
             throw outage.error;
         }
     }
 
     /// Records a failure, if it is one that takes time.
-    void report(HostSpec host, IOException error, Attempt attempt) {
+    void report(HostSpec host, IOException error, Duration deadline, Attempt attempt) {
         if (isSlow(error)) {
-            var outage = new Outage(host, error, attempt);
-            if (outages.putIfAbsent(host, outage) == null) {
+            var outage = new Outage(host, error, deadline, attempt);
+            var known = outages.putIfAbsent(host, outage);
+            if (known == null) {
                 outage.thread.start();
+            } else if (deadline.compareTo(known.missed) > 0) {
+                known.missed = deadline;
             }
         }
     }
@@ -53,9 +59,12 @@ final class Outages implements AutoCloseable {
     private final class Outage {
         private final Thread thread;
         private volatile IOException error;
+        private volatile Duration missed;
+        private volatile boolean confirmed;
         private volatile long askedAt = System.nanoTime();
 
-        Outage(HostSpec host, IOException error, Attempt attempt) {
+        Outage(HostSpec host, IOException error, Duration missed, Attempt attempt) {
+            this.missed = missed;
             this.error = error;
             this.thread =
                     Thread.ofPlatform()
@@ -79,6 +88,7 @@ final class Outages implements AutoCloseable {
                 return false;
             } catch (IOException failure) {
                 error = failure;
+                confirmed = true;
                 return isSlow(failure);
             } catch (InterruptedException _) {
                 return false;

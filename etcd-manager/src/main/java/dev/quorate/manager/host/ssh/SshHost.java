@@ -314,7 +314,7 @@ public final class SshHost implements Hosts {
     }
 
     private String read(HostSpec host, Duration deadline, String... call) throws IOException {
-        outages.requireNone(host);
+        outages.requireNone(host, deadline);
         Result result;
         try {
             result = run(host, READ, "-", List.of(call), _ -> {}, deadline);
@@ -322,6 +322,7 @@ public final class SshHost implements Hosts {
             outages.report(
                     host,
                     failure,
+                    deadline,
                     () -> run(host, READ, "-", List.of("inspect"), _ -> {}, BACKGROUND_MAX));
             throw failure;
         }
