@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 /// place. They depend on the software that installed etcd. No step deletes data.
 ///
 /// @param members the members as last observed
-/// @param unique makes the cluster token and the name of the old data directory unique
+/// @param unique part of the cluster token, which must be the same on all nodes
 record OwnerProcedure(Installation installation, List<KnownMembers.Member> members, String unique) {
     /// The location of the snapshot file on the manager and on each node.
     static final String SNAPSHOT = "/root/etcd-restore.db";
@@ -100,8 +100,8 @@ record OwnerProcedure(Installation installation, List<KnownMembers.Member> membe
                         "systemctl start " + unit()),
                 new Step(
                         "On each of the other servers, but not on the restored one:",
-                        "mv -T /var/lib/rancher/%1$s/server/db /var/lib/rancher/%1$s/server/db.before-%2$s"
-                                .formatted(product, unique),
+                        "mv -T /var/lib/rancher/%1$s/server/db /var/lib/rancher/%1$s/server/db.before-$(date +%%s)"
+                                .formatted(product),
                         "systemctl start " + unit()));
     }
 
@@ -121,13 +121,18 @@ record OwnerProcedure(Installation installation, List<KnownMembers.Member> membe
                                 .formatted(MANIFESTS),
                         "mkdir -p " + STOPPED,
                         "(cd %s && mv %s %s/)".formatted(MANIFESTS, STATIC_PODS, STOPPED),
-                        "while pgrep -x 'kube-apiserver|kube-controller|kube-scheduler' >/dev/null;"
-                                + " do sleep 1; done"));
+                        "while pidof kube-apiserver kube-controller-manager kube-scheduler"
+                                + " >/dev/null; do sleep 1; done"));
         steps.addAll(installData());
         steps.add(
                 new Step(
                         "When all nodes have their data, start the control plane on every node:",
                         "mv %s/*.yaml %s/".formatted(STOPPED, MANIFESTS)));
+        steps.add(
+                new Step(
+                        "Wait for the API server:",
+                        "until kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /readyz;"
+                                + " do sleep 5; done"));
         return steps;
     }
 
@@ -169,12 +174,12 @@ record OwnerProcedure(Installation installation, List<KnownMembers.Member> membe
                         new Step(
                                 "On the node of member %s. Change `DATA` if its `--data-dir` differs:"
                                         .formatted(member.name()),
-                                "DATA=" + dataDir,
+                                "DATA=%s NOW=$(date +%%s)".formatted(dataDir),
                                 "{ [ ! -e \"$DATA/member/snap/db\" ] || flock -w 60"
                                         + " \"$DATA/member/snap/db\" true || { echo etcd is still"
                                         + " running; false; }; } &&",
-                                "%s snapshot restore %s --data-dir \"$DATA/restored-%s\" \\"
-                                        .formatted(tool(), SNAPSHOT, unique),
+                                "%s snapshot restore %s --data-dir \"$DATA/restored-$NOW\" \\"
+                                        .formatted(tool(), SNAPSHOT),
                                 "    --name %s --initial-advertise-peer-urls %s \\"
                                         .formatted(
                                                 ShellText.quoted(member.name()),
@@ -182,12 +187,10 @@ record OwnerProcedure(Installation installation, List<KnownMembers.Member> membe
                                                         String.join(",", member.peerUrls()))),
                                 "    --initial-cluster %s \\".formatted(ShellText.quoted(all)),
                                 "    --initial-cluster-token restore-%s &&".formatted(unique),
-                                "chown -R --reference=\"$DATA\" \"$DATA/restored-%s\" &&"
-                                        .formatted(unique),
-                                "{ [ ! -e \"$DATA/member\" ] || mv -T \"$DATA/member\" \"$DATA/member.before-%s\"; } &&"
-                                        .formatted(unique),
-                                "mv -T \"$DATA/restored-%s/member\" \"$DATA/member\""
-                                        .formatted(unique)))
+                                "chown -R --reference=\"$DATA\" \"$DATA/restored-$NOW\" &&",
+                                "{ [ ! -e \"$DATA/member\" ] || mv -T \"$DATA/member\""
+                                        + " \"$DATA/member.before-$NOW\"; } &&",
+                                "mv -T \"$DATA/restored-$NOW/member\" \"$DATA/member\""))
                 .toList();
     }
 

@@ -178,6 +178,10 @@ final class Runbook {
         dataDeleted();
         text(
                 "",
+                "To roll back the whole cluster in place, follow the next section with"
+                        + " `--to-revision` and that revision instead of `--latest`.");
+        text(
+                "",
                 "## Quorum or all data is lost",
                 "",
                 "If a majority of the members still have their data, start them instead: that loses"
@@ -203,9 +207,10 @@ final class Runbook {
         owner.restore().forEach(this::step);
         step(
                 new OwnerProcedure.Step(
-                        "Quorate detects the restore and continues in a new lineage. Check the"
-                            + " cluster, then delete the snapshot file on every node, because it"
-                            + " contains all secrets:",
+                        "Quorate detects the restore and continues in a new lineage. Once etcd is"
+                            + " up, check the cluster. Then delete the snapshot file on every node,"
+                            + " because it contains all secrets. So do the old data directories"
+                            + " (`*.before-*`); delete them when you no longer need them:",
                         commands.cluster("cluster status"),
                         "rm " + OwnerProcedure.SNAPSHOT));
         localStoreWarning();
@@ -365,7 +370,7 @@ final class Runbook {
         if (facts.backups().store().orElse(null) instanceof StoreAddress.S3) {
             needed.add(
                     "its credentials in `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY` or in a"
-                            + " profile");
+                        + " profile (`daemon install` keeps a copy in `/etc/quorate/store.env`)");
         }
         if (facts.encrypted()) {
             needed.add(

@@ -67,7 +67,10 @@ public final class ClusterStatusCommand extends BaseCommand {
                                 member.state() == State.SLOW
                                         || member.state() == State.UNRESPONSIVE)
                         .count();
-        return late > 0 && status.quorum().healthy() + late >= status.quorum().required();
+        return status.members().isEmpty()
+                ? status.conditions().stream()
+                        .anyMatch(condition -> condition.message().contains("timed out"))
+                : late > 0 && status.quorum().healthy() + late >= status.quorum().required();
     }
 
     private void printText(ClusterStatus status) {

@@ -37,7 +37,14 @@ public record ExternalObserver(Etcd etcd, List<URI> seeds, InstantSource clock, 
 
     /// @param deadline the timeout for each call to a member
     public ClusterView observe(KnownMembers known, Duration deadline) throws InterruptedException {
-        var trusted = preferredFirst(probe(trusted(known), deadline), known);
+        var first = probe(trusted(known), deadline);
+        // On a busy machine, the first attempt can spend its whole deadline on setting up the
+        // connection.
+        var late =
+                first.stream()
+                        .noneMatch(at ->
+                                at.probe() instanceof Answered status && status.linearizable());
+        var trusted = preferredFirst(late ? probe(trusted(known), deadline) : first, known);
         var clusterId =
                 trusted.getFirst().answered().map(Answered::clusterId).orElse(known.clusterId());
         var endpoints = new ArrayList<>(ofCluster(trusted, clusterId));
