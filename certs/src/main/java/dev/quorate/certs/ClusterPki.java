@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The keys and certificates of one cluster, stored in one directory:
 ///
@@ -128,10 +129,21 @@ public final class ClusterPki {
     public MemberFiles issueMember(
             String member, List<AlternativeName> names, Duration validity, Instant now)
             throws IOException {
+        return issueMember(member, names, List.of(), validity, now);
+    }
+
+    /// Issues both pairs of a member, with further names in the server certificate only.
+    public MemberFiles issueMember(
+            String member,
+            List<AlternativeName> names,
+            List<AlternativeName> extraNames,
+            Duration validity,
+            Instant now)
+            throws IOException {
         var files = member(member);
-        var request = new CertificateRequest(member, names, validity);
-        var peer = peerCa().issue(request, now);
-        var server = clientCa().issue(request, now);
+        var serverNames = Stream.concat(names.stream(), extraNames.stream()).toList();
+        var peer = peerCa().issue(new CertificateRequest(member, names, validity), now);
+        var server = clientCa().issue(new CertificateRequest(member, serverNames, validity), now);
         files.peer().write(peer);
         files.server().write(server);
         return files;

@@ -33,6 +33,7 @@ import dev.quorate.cli.cluster.ClusterApplyCommand;
 import dev.quorate.cli.cluster.ClusterCommand;
 import dev.quorate.cli.cluster.ClusterCreateCommand;
 import dev.quorate.cli.cluster.ClusterDestroyCommand;
+import dev.quorate.cli.cluster.ClusterEndpointsCommand;
 import dev.quorate.cli.cluster.ClusterEnvCommand;
 import dev.quorate.cli.cluster.ClusterForgetCommand;
 import dev.quorate.cli.cluster.ClusterHistoryCommand;
@@ -188,6 +189,7 @@ final class Commands {
                 new Verb("list", ClusterListCommand::new),
                 new Verb("status", ClusterStatusCommand::new),
                 new Verb("env", ClusterEnvCommand::new),
+                new Verb("endpoints", ClusterEndpointsCommand::new),
                 new Verb("plan", ClusterPlanCommand::new),
                 new Verb("apply", ClusterApplyCommand::new),
                 new Verb("scale", ClusterScaleCommand::new),

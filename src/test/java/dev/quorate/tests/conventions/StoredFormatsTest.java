@@ -33,6 +33,7 @@ class StoredFormatsTest {
                     "backup.status.ArchiverHeartbeat",
                     "backup.status.CurrentLineage",
                     "backup.status.LatestBackup",
+                    "manager.control.EndpointsHook$LastRun",
                     "manager.observe.KnownMembers",
                     "backup.status.RepositorySummary",
                     "manager.plan.model.RemediationState$Suspensions",

@@ -1,6 +1,5 @@
 package dev.quorate.app.certs;
 
-import dev.quorate.certs.CertificateStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.LockManager.Role;
@@ -23,8 +22,7 @@ public record AutomaticRenewal(InstantSource clock) implements CertificateRenewe
     @Override
     public void renew(Cluster cluster) throws IOException, InterruptedException {
         var endpoints = endpoints(cluster);
-        var statuses = CertificateStatus.of(cluster.pki(), clock.instant());
-        var plan = RenewalPlan.of(statuses, endpoints, false, true);
+        var plan = RenewalPlan.of(cluster, clock.instant(), endpoints, false, true);
         for (var step : plan.split()) {
             requireOthersVerified(cluster, plan, endpoints);
             renew(cluster, step);

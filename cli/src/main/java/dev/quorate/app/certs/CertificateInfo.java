@@ -20,7 +20,13 @@ import java.util.stream.Stream;
 /// A certificate on disk, together with the certificate that its endpoint serves.
 ///
 /// @param served empty for CAs, clients, and members without a host
-public record CertificateInfo(CertificateStatus status, Optional<ServedCertificate> served) {
+/// @param onServer whether the member uses a copy of the certificate on a server
+/// @param namesDiffer whether the certificate does not match `tls.extraNames`
+public record CertificateInfo(
+        CertificateStatus status,
+        Optional<ServedCertificate> served,
+        boolean onServer,
+        boolean namesDiffer) {
     private static final String NEW_CA = "restore into a new cluster, which gets new CAs";
 
     /// A problem with a certificate.
@@ -41,6 +47,14 @@ public record CertificateInfo(CertificateStatus status, Optional<ServedCertifica
             case Usable usable ->
                     Stream.of(
                                     expiry(usable, cluster),
+                                    Optional.of(
+                                                    new Problem(
+                                                            false,
+                                                            label()
+                                                                    + " does not match"
+                                                                    + " tls.extraNames",
+                                                            renewal(cluster)))
+                                            .filter(_ -> namesDiffer),
                                     served.map(found -> mismatch(found, cluster)))
                             .flatMap(Optional::stream)
                             .toList();
@@ -81,12 +95,15 @@ public record CertificateInfo(CertificateStatus status, Optional<ServedCertifica
                                             label(),
                                             found.serial(),
                                             found.notAfter().map(Text::time).orElse("unknown")),
-                            "quorate member restart %s -c %s".formatted(status.owner(), cluster));
+                            onServer
+                                    ? renewal(cluster)
+                                    : "quorate member restart %s -c %s"
+                                            .formatted(status.owner(), cluster));
             case UNTRUSTED ->
                     new Problem(
                             true,
                             "%s failed the TLS handshake: %s".formatted(label(), found.reason()),
-                            "");
+                            onServer ? renewal(cluster) : "");
             case UNREACHABLE ->
                     new Problem(
                             false,

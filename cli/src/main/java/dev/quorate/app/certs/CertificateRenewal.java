@@ -9,6 +9,7 @@ import dev.quorate.Text;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.HandshakeResult;
+import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.Journal;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /// Runs one journaled certificate renewal. Each member is verified before the next is renewed. No
@@ -157,9 +159,8 @@ public final class CertificateRenewal {
     }
 
     private interface Work {
-        /// Renews certificates and returns the endpoints that could not be verified because they
-        /// are not listening.
-        List<TlsEndpoint> run() throws IOException, InterruptedException;
+        /// Renews certificates, and returns the reason if they could not be verified.
+        Optional<String> run() throws IOException, InterruptedException;
     }
 
     private Step runStep(String certificates, String reason, Work work)
@@ -168,24 +169,23 @@ public final class CertificateRenewal {
         lock.check();
         var start = System.nanoTime();
         journal.unplanned(Type.INTENT, step, reason, clock.instant());
-        var unreachable = attempt(step, work);
+        var problem = attempt(step, work);
         var took = Duration.ofNanos(System.nanoTime() - start);
-        var result =
-                unreachable.isEmpty()
-                        ? "done"
-                        : "done, not verified: nothing is listening on the "
-                                + unreachable.getFirst();
+        var result = problem.map(cause -> "done, not verified: " + cause).orElse("done");
         journal.unplanned(
-                Type.DONE, step, unreachable.isEmpty() ? "verified" : result, clock.instant());
+                Type.DONE, step, problem.isEmpty() ? "verified" : result, clock.instant());
         progress.accept(
-                unreachable.isEmpty()
-                        ? "  ✔ Renewed %s (%s)".formatted(certificates, Text.seconds(took))
-                        : "  ! Renewed %s, not verified: nothing is listening on the %s"
-                                .formatted(certificates, unreachable.getFirst()));
-        return new Step(step, reason, result, unreachable.isEmpty(), took);
+                problem.map(cause ->
+                                "  ! Renewed %s, not verified: %s".formatted(certificates, cause))
+                        .orElse("  ✔ Renewed %s (%s)".formatted(certificates, Text.seconds(took))));
+        return new Step(step, reason, result, problem.isEmpty(), took);
     }
 
-    private List<TlsEndpoint> attempt(String step, Work work)
+    private static Optional<String> notListening(List<TlsEndpoint> endpoints) {
+        return endpoints.stream().findFirst().map(first -> "nothing is listening on the " + first);
+    }
+
+    private Optional<String> attempt(String step, Work work)
             throws IOException, InterruptedException {
         try {
             return work.run();
@@ -210,18 +210,26 @@ public final class CertificateRenewal {
     /// Renews one member.
     ///
     /// @param both its peer and client endpoints
-    private List<TlsEndpoint> renew(List<TlsEndpoint> both)
+    private Optional<String> renew(List<TlsEndpoint> both)
             throws IOException, InterruptedException {
-        cluster.pki()
-                .issueMember(
-                        both.getFirst().member(),
-                        StepExecutor.certificateNames(both.getFirst().host()),
-                        cluster.spec().tls().leafValidity(),
-                        clock.instant());
-        return new ServedCertificateCheck(cluster).awaitCurrent(both);
+        var member = both.getFirst().member();
+        var host = both.getFirst().host();
+        var certificates = MemberCertificates.from(cluster.pki());
+        certificates.issue(
+                member, StepExecutor.certificateNames(host), cluster.spec().tls(), clock.instant());
+        try {
+            cluster.hosts().fenced(lock).installCertificates(host, member, certificates.of(member));
+        } catch (IOException | OperatorException failed) {
+            lock.check();
+            // The next plan finds that the member serves other certificates.
+            return Optional.of(
+                    "host %s did not receive them, so renew again when it is back (%s)"
+                            .formatted(host.name(), failed.getMessage()));
+        }
+        return notListening(new ServedCertificateCheck(cluster).awaitCurrent(both));
     }
 
-    private List<TlsEndpoint> renewOwn() throws IOException, InterruptedException {
+    private Optional<String> renewOwn() throws IOException, InterruptedException {
         cluster.pki()
                 .issueClient(
                         ClusterPki.OWN_CLIENT,
@@ -231,9 +239,10 @@ public final class CertificateRenewal {
                 TlsEndpoint.of(cluster, _ -> {}).stream()
                         .filter(endpoint -> endpoint.kind() == Kind.SERVER)
                         .toList();
-        return new ServedCertificateCheck(cluster)
-                .await(
-                        clientPorts,
-                        (_, handshake) -> handshake instanceof HandshakeResult.Completed);
+        return notListening(
+                new ServedCertificateCheck(cluster)
+                        .await(
+                                clientPorts,
+                                (_, handshake) -> handshake instanceof HandshakeResult.Completed));
     }
 }

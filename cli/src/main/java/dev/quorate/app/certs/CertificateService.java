@@ -32,7 +32,6 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.function.Consumer;
 
 /// Inspects, issues and renews the certificates of a cluster.
 public record CertificateService(AppContext app) {
@@ -65,30 +64,41 @@ public record CertificateService(AppContext app) {
     public Report status(Cluster cluster, Duration timeout)
             throws IOException, InterruptedException {
         var skipped = new ArrayList<String>();
-        var handshakes = handshakes(cluster, timeout, skipped::add);
+        var handshakes = handshakes(cluster, TlsEndpoint.of(cluster, skipped::add), timeout);
         var items = new ArrayList<CertificateInfo>();
         for (var status : CertificateStatus.of(cluster.pki(), app.clock().instant())) {
             var serial = status instanceof Usable usable ? usable.serial() : "";
-            var served =
+            var probed =
                     handshakes.keySet().stream()
                             .filter(endpoint ->
                                     endpoint.kind() == status.kind()
                                             && endpoint.member().equals(status.owner()))
-                            .findFirst()
-                            .map(handshakes::get)
-                            .map(handshake -> ServedCertificate.of(handshake, serial));
-            items.add(new CertificateInfo(status, served));
+                            .findFirst();
+            var served =
+                    probed.map(handshakes::get)
+                            .map(handshake -> ServedCertificate.of(handshake, serial))
+                            .filter(found ->
+                                    found.match() != ServedCertificate.Match.UNREACHABLE
+                                            || probed.get().mustBeReachable());
+            items.add(
+                    new CertificateInfo(
+                            status,
+                            served,
+                            probed.filter(endpoint -> !endpoint.host().local()).isPresent(),
+                            probed.isPresent()
+                                    && RenewalPlan.namesDiffer(
+                                            status, cluster.spec().tls().extraNames())));
         }
         return new Report(items, skipped);
     }
 
     /// Probes all endpoints in parallel, so that their timeouts do not add up.
-    private static Map<TlsEndpoint, HandshakeResult> handshakes(
-            Cluster cluster, Duration timeout, Consumer<String> skipped)
+    static Map<TlsEndpoint, HandshakeResult> handshakes(
+            Cluster cluster, List<TlsEndpoint> endpoints, Duration timeout)
             throws IOException, InterruptedException {
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var pending = new LinkedHashMap<TlsEndpoint, Future<HandshakeResult>>();
-            for (var endpoint : TlsEndpoint.of(cluster, skipped)) {
+            for (var endpoint : endpoints) {
                 var prober = endpoint.prober(cluster.pki());
                 pending.put(
                         endpoint,
@@ -162,10 +172,21 @@ public record CertificateService(AppContext app) {
         }
     }
 
+    /// Returns whether a member's certificate must be reissued for these `tls.extraNames`. Contacts
+    /// no host.
+    public boolean namesDiffer(Cluster cluster, List<String> extraNames) throws IOException {
+        try {
+            return CertificateStatus.of(cluster.pki(), app.clock().instant()).stream()
+                    .anyMatch(status -> RenewalPlan.namesDiffer(status, extraNames));
+        } catch (OperatorException _) {
+            // A CA is unusable, so nothing can be issued. `certs status` reports it.
+            return false;
+        }
+    }
+
     /// Plans a renewal without waiting for other operations.
     public PlannedRenewal preview(Cluster cluster, RenewalRequest request)
             throws IOException, InterruptedException {
-        var statuses = CertificateStatus.of(cluster.pki(), app.clock().instant());
         var skipped = new ArrayList<String>();
         var endpoints = TlsEndpoint.of(cluster, skipped::add);
         var member = request.member();
@@ -179,7 +200,8 @@ public record CertificateService(AppContext app) {
         }
         return new PlannedRenewal(
                 request,
-                RenewalPlan.of(statuses, endpoints, request.all(), member == null),
+                RenewalPlan.of(
+                        cluster, app.clock().instant(), endpoints, request.all(), member == null),
                 skipped);
     }
 

@@ -1,17 +1,24 @@
 package dev.quorate.app.certs;
 
 import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Unusable;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.RenewalPolicy.Verdict;
+import dev.quorate.certs.SerialNumbers;
+import dev.quorate.manager.control.Cluster;
 
+import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Lists the certificates to renew, in order, with the reason for each.
@@ -37,23 +44,75 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
     /// @param all whether to include certificates that are not due
     /// @param withOwn whether to consider Quorate's client certificate
     public static RenewalPlan of(
-            List<CertificateStatus> statuses,
-            List<TlsEndpoint> endpoints,
-            boolean all,
-            boolean withOwn) {
+            Cluster cluster, Instant now, List<TlsEndpoint> endpoints, boolean all, boolean withOwn)
+            throws IOException, InterruptedException {
+        var statuses = CertificateStatus.of(cluster.pki(), now);
+        var extraNames = cluster.spec().tls().extraNames();
         var members = new ArrayList<MemberRenewal>();
+        // These come first, so that a member that keeps its old certificate stops the renewal
+        // before the failure can spread.
+        var outdated = outdatedServers(cluster, statuses, endpoints);
+        outdated.forEach(member ->
+                members.add(
+                        new MemberRenewal(
+                                member, "its host does not serve the current certificate")));
         for (var member : endpoints.stream().map(TlsEndpoint::member).distinct().toList()) {
             endpoints.stream()
-                    .filter(endpoint -> endpoint.member().equals(member))
-                    .flatMap(endpoint -> reason(statuses, endpoint.kind(), member, all).stream())
+                    .filter(endpoint ->
+                            endpoint.member().equals(member) && !outdated.contains(member))
+                    .flatMap(endpoint ->
+                            reason(statuses, endpoint.kind(), member, all, extraNames).stream())
                     .findFirst()
                     .ifPresent(reason -> members.add(new MemberRenewal(member, reason)));
         }
         return new RenewalPlan(
                 members,
                 withOwn
-                        ? reason(statuses, Kind.CLIENT, ClusterPki.OWN_CLIENT, all)
+                        ? reason(statuses, Kind.CLIENT, ClusterPki.OWN_CLIENT, all, extraNames)
                         : Optional.empty());
+    }
+
+    /// Returns the members on servers that did not receive the certificates in the state directory.
+    /// Local members read them from there.
+    private static List<String> outdatedServers(
+            Cluster cluster, List<CertificateStatus> statuses, List<TlsEndpoint> endpoints)
+            throws IOException, InterruptedException {
+        var servers =
+                endpoints.stream()
+                        .filter(each -> !each.host().local() && each.kind() == Kind.SERVER)
+                        .toList();
+        var issued =
+                statuses.stream()
+                        .flatMap(status ->
+                                status instanceof Usable usable
+                                        ? Stream.of(usable.serial())
+                                        : Stream.empty())
+                        .toList();
+        return CertificateService.handshakes(cluster, servers, AppContext.PROBE_TIMEOUT)
+                .entrySet()
+                .stream()
+                .filter(entry ->
+                        entry.getValue()
+                                .served()
+                                .map(SerialNumbers::of)
+                                .filter(serial -> !issued.contains(serial))
+                                .isPresent())
+                .map(entry -> entry.getKey().member())
+                .toList();
+    }
+
+    /// Returns whether a server certificate has other extra names than the spec. They follow the
+    /// host's address and `localhost`.
+    static boolean namesDiffer(CertificateStatus status, List<String> extraNames) {
+        return status instanceof Usable usable
+                && usable.kind() == Kind.SERVER
+                && !usable.names().stream()
+                        .skip(2)
+                        .collect(Collectors.toSet())
+                        .equals(
+                                extraNames.stream()
+                                        .map(name -> AlternativeName.parse(name).toString())
+                                        .collect(Collectors.toSet()));
     }
 
     /// Splits this plan into one plan per member, followed by one for Quorate's client certificate.
@@ -99,7 +158,11 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
     }
 
     private static Optional<String> reason(
-            List<CertificateStatus> statuses, Kind kind, String owner, boolean all) {
+            List<CertificateStatus> statuses,
+            Kind kind,
+            String owner,
+            boolean all,
+            List<String> extraNames) {
         var label = kind.name().toLowerCase(Locale.ROOT) + " certificate ";
         var found =
                 statuses.stream()
@@ -110,6 +173,8 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
         }
         return switch (found.get()) {
             case Unusable unusable -> Optional.of(label + "is unusable: " + unusable.problem());
+            case Usable usable when namesDiffer(usable, extraNames) ->
+                    Optional.of(label + "does not match tls.extraNames");
             case Usable usable -> reason(usable, all).map(reason -> label + reason);
         };
     }

@@ -41,13 +41,19 @@ record ServedCertificateCheck(Cluster cluster) {
                 && handshake.served().map(SerialNumbers::of).equals(Optional.of(serial(endpoint)));
     }
 
+    /// A server receives its peer certificate before its server certificate, so the client port
+    /// verifies both.
+    private static List<TlsEndpoint> reachable(List<TlsEndpoint> endpoints) {
+        return endpoints.stream().filter(TlsEndpoint::mustBeReachable).toList();
+    }
+
     private String serial(TlsEndpoint endpoint) throws IOException {
         return SerialNumbers.of(endpoint.pair(cluster.pki()).read().certificate());
     }
 
     /// Checks once, without waiting, that no endpoint serves an outdated or untrusted certificate.
     void requireCurrent(List<TlsEndpoint> endpoints) throws IOException, InterruptedException {
-        for (var endpoint : endpoints) {
+        for (var endpoint : reachable(endpoints)) {
             var handshake = endpoint.probe(cluster.pki(), DEADLINE);
             var match = ServedCertificate.of(handshake, serial(endpoint)).match();
             if ((match == Match.OTHER || match == Match.UNTRUSTED)
@@ -62,7 +68,7 @@ record ServedCertificateCheck(Cluster cluster) {
     List<TlsEndpoint> await(List<TlsEndpoint> endpoints, Condition condition)
             throws IOException, InterruptedException {
         var unreachable = new ArrayList<TlsEndpoint>();
-        for (var endpoint : endpoints) {
+        for (var endpoint : reachable(endpoints)) {
             if (!listens(endpoint, condition)) {
                 unreachable.add(endpoint);
             }
@@ -80,7 +86,9 @@ record ServedCertificateCheck(Cluster cluster) {
         while (true) {
             var handshake = endpoint.probe(cluster.pki(), DEADLINE);
             if (handshake instanceof HandshakeResult.Refused
-                    || handshake instanceof HandshakeResult.Unreachable) {
+                    || handshake instanceof HandshakeResult.Unreachable
+                    || (handshake instanceof HandshakeResult.TimedOut
+                            && !endpoint.host().local())) {
                 return false;
             }
             if (condition.holds(endpoint, handshake)) {

@@ -1,14 +1,13 @@
 package dev.quorate.app.certs;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.HostInspection;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.HandshakeProbe;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.KeyPairDirectory;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.HostSpec;
 
@@ -16,7 +15,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /// A member's peer port or client port, each of which serves its own certificate.
@@ -32,8 +30,16 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
             throws IOException, InterruptedException {
         var uid = cluster.record().uid();
         var endpoints = new ArrayList<TlsEndpoint>();
-        for (var host : cluster.spec().hosts()) {
-            identity(cluster, host, skipped)
+        for (var inspection : HostInspection.all(cluster)) {
+            var host = inspection.host();
+            inspection
+                    .problem()
+                    .ifPresent(reason ->
+                            skipped.accept(
+                                    "skipped the certificates on host %s: %s"
+                                            .formatted(host.name(), reason)));
+            inspection
+                    .identity()
                     .filter(identity -> identity.clusterUid().equals(uid))
                     .ifPresent(identity -> {
                         endpoints.add(new TlsEndpoint(identity, host, Kind.PEER));
@@ -43,24 +49,10 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
         return endpoints;
     }
 
-    private static Optional<IdentityRecord> identity(
-            Cluster cluster, HostSpec host, Consumer<String> skipped) throws InterruptedException {
-        var reason = "its disk is not responding";
-        try {
-            var facts = cluster.hosts().inspect(host, AppContext.PROBE_TIMEOUT);
-            if (facts.isPresent()
-                    && (facts.get().identity().isPresent()
-                            || facts.get().process() instanceof MemberProcess.None)) {
-                return facts.get().identity();
-            }
-            if (facts.isPresent()) {
-                reason = "etcd is running there without an identity record";
-            }
-        } catch (IOException | OperatorException unreadable) {
-            reason = String.valueOf(unreadable.getMessage());
-        }
-        skipped.accept("skipped the certificates on host %s: %s".formatted(host.name(), reason));
-        return Optional.empty();
+    /// Returns whether this machine must be able to connect. A firewall may open a server's peer
+    /// port to the other members only.
+    boolean mustBeReachable() {
+        return host.local() || kind == Kind.SERVER;
     }
 
     public String member() {

@@ -153,7 +153,7 @@ public record ClusterService(AppContext app) {
                         ? cluster.endpoints().stream()
                                 .map(endpoint ->
                                         (credentials.tls() ? "https://" : "http://") + endpoint)
-                        : MemberHosts.occupied(cluster).stream().map(HostSpec::clientUrl);
+                        : MemberHosts.serving(cluster).stream().map(HostSpec::clientUrl);
         variables.put("ETCDCTL_ENDPOINTS", urls.collect(Collectors.joining(",")));
         credentials.caFile().ifPresent(file -> variables.put("ETCDCTL_CACERT", file.toString()));
         credentials

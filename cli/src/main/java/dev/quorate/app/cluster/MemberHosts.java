@@ -3,7 +3,7 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.HostInspection;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.ClusterView;
@@ -13,11 +13,14 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Finds members and hosts by the names and IDs that users give, and checks whether a host is free.
 public final class MemberHosts {
+    private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(2);
+
     private MemberHosts() {}
 
     /// Returns the hosts that have a member of this cluster, according to their identity records;
@@ -27,22 +30,32 @@ public final class MemberHosts {
             throws IOException, InterruptedException {
         var uid = cluster.record().uid();
         var hosts = new ArrayList<HostSpec>();
-        for (var host : cluster.spec().hosts()) {
-            try {
-                var facts = cluster.hosts().inspect(host, AppContext.PROBE_TIMEOUT);
-                if (facts.isEmpty()
-                        || facts.get()
-                                .identity()
-                                .map(IdentityRecord::clusterUid)
-                                .filter(uid::equals)
-                                .isPresent()) {
-                    hosts.add(host);
-                }
-            } catch (IOException unusable) {
-                // An unusable host must not hide the others.
+        for (var each : HostInspection.all(cluster)) {
+            if (each.hangs()
+                    || each.identity()
+                            .map(IdentityRecord::clusterUid)
+                            .filter(uid::equals)
+                            .isPresent()) {
+                hosts.add(each.host());
             }
         }
         return hosts.isEmpty() ? cluster.spec().hosts() : hosts;
+    }
+
+    /// Returns the hosts that clients can use. A server may serve etcd while SSH is down, so the
+    /// member list decides there.
+    static List<HostSpec> serving(Cluster cluster) throws IOException, InterruptedException {
+        if (cluster.spec().hosts().stream().allMatch(HostSpec::local)) {
+            return occupied(cluster);
+        }
+        var view = cluster.observeForStatus(SERVER_TIMEOUT);
+        var responding =
+                view.voters().stream()
+                        .filter(voter -> voter.answered().isPresent())
+                        .flatMap(voter -> voter.host().stream())
+                        .map(HostView::spec)
+                        .toList();
+        return responding.isEmpty() ? cluster.spec().hosts() : responding;
     }
 
     /// Returns whether a member of the cluster is or may be on the host.
@@ -187,7 +200,7 @@ public final class MemberHosts {
                 .orElse("it has data or a running process but no identity record");
     }
 
-    private static OperatorException unreachable(String cluster) {
+    static OperatorException unreachable(String cluster) {
         return new OperatorException(
                 Failure.CLUSTER_UNREACHABLE,
                 ErrorCode.NO_MEMBER_LIST,

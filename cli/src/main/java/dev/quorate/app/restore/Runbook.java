@@ -267,6 +267,9 @@ final class Runbook {
                 "Otherwise, restore the latest point into a new cluster. The plan shows the restore"
                         + " point, the data loss and the expected duration.",
                 "");
+        if (commands.onServers()) {
+            successorSpec();
+        }
         int members = commands.members();
         shell(commands.restore("plan", "--latest", commands.successor(), members));
         text("", "If the plan is acceptable, run the restore:", "");
@@ -281,6 +284,27 @@ final class Runbook {
                         + " confirmation, and quarantines the data instead of deleting it:",
                 "");
         shell("quorate cluster destroy " + name);
+    }
+
+    private void successorSpec() {
+        text(
+                "First write the spec of the new cluster. It uses the same servers with other ports"
+                        + " and data directories. Replace any lost server in the file, and open the"
+                        + " ports in the firewall:",
+                "");
+        shell(commands.writeSuccessorSpec());
+        text("", "Check the servers, then plan the restore:", "");
+        shell("quorate host check -f " + commands.successorFile());
+    }
+
+    /// Explains what a restore on another machine needs to reach the servers.
+    private void serverAccess() {
+        if (commands.onServers()) {
+            text(
+                    "",
+                    "These commands need `%1$s` from \"Quorum is lost\", and the SSH key that it names. On a new machine, record the host keys first with `quorate host trust -f %1$s`."
+                            .formatted(commands.successorFile()));
+        }
     }
 
     private void dataDeleted() {
@@ -308,11 +332,29 @@ final class Runbook {
     }
 
     private void managerLost() {
+        text("", "## The manager is lost", "");
+        if (commands.onServers()) {
+            text(
+                    "Members on servers continue to serve clients, and systemd restarts them after"
+                        + " a crash or a reboot. Backups, automatic repair and certificate renewal"
+                        + " stop. To inspect or start a member without Quorate, run on its server:",
+                    "",
+                    "```",
+                    "sudo systemctl status quorate-etcd-" + name,
+                    "sudo journalctl -u quorate-etcd-%s -n 50".formatted(name),
+                    "sudo systemctl start quorate-etcd-" + name,
+                    "```",
+                    "");
+        }
+        if (facts.spec().hosts().stream().anyMatch(HostSpec::local)) {
+            text(
+                    "Local members continue to run, and existing connections are not affected. New"
+                        + " connections fail, because these members read their certificates from"
+                        + " the state directory for each connection.",
+                    "");
+        }
         text(
-                "",
-                "## The manager is lost",
-                "",
-                "The members continue to run, and existing connections are not affected. New connections fail, because members read their certificates from `%s` for each connection. That directory also holds the CAs, the signing key and the journal, which are required to manage the cluster.\n\nRestore the directory promptly. If you have a copy, put it at the same path with the same owner, then check:"
+                "The state directory `%s` holds the CAs, the signing key and the journal, which are required to manage the cluster. Restore it promptly. If you have a copy, put it at the same path with the same owner, then check:"
                         .formatted(facts.stateRoot()),
                 "");
         checkManager();
@@ -326,6 +368,7 @@ final class Runbook {
                     + " key:",
                 "");
         shell(commands.elsewhere());
+        serverAccess();
         localStoreWarning();
     }
 
@@ -361,6 +404,7 @@ final class Runbook {
                         .formatted(facts.toolVersion(), String.join(", ", needed())),
                 "");
         shell(commands.elsewhere());
+        serverAccess();
         localStoreWarning();
     }
 

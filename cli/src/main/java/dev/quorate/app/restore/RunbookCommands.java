@@ -2,7 +2,11 @@ package dev.quorate.app.restore;
 
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.HostPath;
 
 import java.util.List;
 import java.util.stream.Collectors;
@@ -78,8 +82,62 @@ record RunbookCommands(RunbookFacts facts) {
     }
 
     private String restored(String verb, String target, String as, int members) {
-        return "quorate restore %s -c %s %s --as %s --local %d"
-                .formatted(verb, name(), target, as, members);
+        var where =
+                onServers() && as.equals(successor())
+                        ? "-f " + successorFile()
+                        : "--local " + members;
+        return "quorate restore %s -c %s %s --as %s %s".formatted(verb, name(), target, as, where);
+    }
+
+    /// Returns whether any member runs on a server.
+    boolean onServers() {
+        return !facts.spec().hosts().stream().allMatch(HostSpec::local);
+    }
+
+    String successorFile() {
+        return successor() + ".yaml";
+    }
+
+    /// Builds the command that writes the spec of the replacement cluster. It has other ports and
+    /// data directories, so that it fits next to the old members, and no hook or extra names, so
+    /// that no client moves to it by accident.
+    List<String> writeSuccessorSpec() {
+        var spec = facts.spec();
+        var hosts =
+                spec.hosts().stream()
+                        .filter(host -> !host.draining())
+                        .map(host ->
+                                new HostSpec(
+                                        host.name(),
+                                        host.address(),
+                                        host.zone(),
+                                        host.ssh(),
+                                        otherPort(host.clientPort()),
+                                        otherPort(host.peerPort()),
+                                        new HostPath(host.dataDir() + "-new"),
+                                        false))
+                        .toList();
+        var tls = new ClusterSpec.TlsSettings(spec.tls().leafValidity(), spec.tls().caValidity());
+        var next =
+                new ClusterSpec(
+                        successor(),
+                        spec.version(),
+                        members(),
+                        hosts,
+                        spec.etcd(),
+                        tls,
+                        spec.replacement(),
+                        spec.backup(),
+                        spec.objectives(),
+                        spec.drills());
+        return List.of(
+                "cat > %s <<'EOF'".formatted(successorFile()),
+                SpecWriter.yaml(next).strip(),
+                "EOF");
+    }
+
+    private static int otherPort(int port) {
+        return port < 65_000 ? port + 100 : port - 100;
     }
 
     private static List<String> yes(String verb) {

@@ -45,6 +45,7 @@ public record Condition(
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
         DRILL_FAILED("DrillFailed", Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
+        HOOK_FAILING("HookFailing", Severity.WARNING),
         SSH_UNREACHABLE("SshUnreachable", Severity.WARNING),
         MEMBER_UNREACHABLE("MemberUnreachable", Severity.WARNING),
         NEW_LINEAGE("NewLineage", Severity.WARNING),

@@ -6,6 +6,7 @@ import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.control.EndpointsHook;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -81,6 +82,14 @@ public final class Conditions {
                                 .flatMap(client -> expiring(spec, client))
                         : expiry.flatMap(end -> certificate(spec, end, recovery.now()));
         certificate.ifPresent(conditions::add);
+        EndpointsHook.failure(spec, state)
+                .ifPresent(failed ->
+                        conditions.add(
+                                Condition.of(Type.HOOK_FAILING, failed.message())
+                                        .withSince(failed.since())
+                                        .withRemedy(
+                                                "quorate cluster apply -c %s  # runs the hook again"
+                                                        .formatted(spec.name()))));
         CurrentLineage.read(state)
                 .filter(lineage ->
                         recovery.now().isBefore(lineage.since().plus(NEW_LINEAGE_PERIOD)))

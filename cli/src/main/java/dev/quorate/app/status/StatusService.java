@@ -159,11 +159,7 @@ public record StatusService(AppContext app) {
     private static boolean renewable(Cluster cluster, Instant now)
             throws IOException, InterruptedException {
         try {
-            return !RenewalPlan.of(
-                            CertificateStatus.of(cluster.pki(), now),
-                            TlsEndpoint.of(cluster, _ -> {}),
-                            false,
-                            true)
+            return !RenewalPlan.of(cluster, now, TlsEndpoint.of(cluster, _ -> {}), false, true)
                     .isEmpty();
         } catch (OperatorException _) {
             // A CA is unusable. `certs renew` names it and prints the remedy.

@@ -23,9 +23,10 @@ import java.io.IOException;
         name = "renew",
         description = {
             "Renew certificates without restarting members",
-            "Renews the member certificates and Quorate's client certificate when they are due."
-                    + " Members are renewed one at a time, and each must serve its new certificates"
-                    + " before the next is renewed. The daemon does this automatically.",
+            "Renews the member certificates and Quorate's client certificate when they are due, do"
+                + " not match tls.extraNames, or have not reached their server. Members are renewed"
+                + " one at a time, and each must serve its new certificates before the next is"
+                + " renewed. The daemon does this automatically.",
             "Exits with 3 if a host was skipped, or if a member is not running and its new"
                     + " certificates could not be verified."
         },

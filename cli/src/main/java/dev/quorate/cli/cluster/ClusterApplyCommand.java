@@ -2,11 +2,14 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.EndpointsHook;
 
 import org.jspecify.annotations.Nullable;
 
@@ -59,10 +62,46 @@ public final class ClusterApplyCommand extends ChangeCommand {
             awaitReady(cluster);
             var plan = service.planApply(cluster, file, terminal());
             execute(plan, prompt("Apply"), subject(cluster) + " reconciled");
+            var complete = reissueCertificates(cluster, plan.desired().tls().extraNames());
             var drift = service.flagDrift(plan);
             printDrift(terminal(), cluster.name(), drift);
-            return drift.isEmpty() || change.dryRun ? ExitCode.DONE : ExitCode.WARNINGS;
+            var hookFailed = EndpointsHook.failure(cluster.spec(), cluster.state()).isPresent();
+            return (drift.isEmpty() && complete && !hookFailed) || change.dryRun
+                    ? ExitCode.DONE
+                    : ExitCode.WARNINGS;
         }
+    }
+
+    /// Reissues the certificates after a change to `tls.extraNames`, and returns whether every
+    /// member serves them.
+    private boolean reissueCertificates(Cluster cluster, List<String> extraNames)
+            throws IOException, InterruptedException {
+        var service = new CertificateService(app());
+        var terminal = terminal();
+        if (!service.namesDiffer(cluster, extraNames)) {
+            return true;
+        }
+        if (change.dryRun) {
+            terminal.note("note:  certificates would be reissued to match tls.extraNames");
+            return true;
+        }
+        var planned =
+                service.plan(
+                        cluster,
+                        new CertificateService.RenewalRequest(
+                                null, false, change.lockTimeout(), change.timeout),
+                        terminal);
+        planned.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
+        var verified =
+                planned.plan().isEmpty()
+                        || service.apply(cluster, planned, caller(), terminal).verified();
+        var complete = verified && planned.skippedHosts().isEmpty();
+        if (!complete) {
+            terminal.next(
+                    "quorate certs renew -c %s  # when every host is back; the daemon also does this"
+                            .formatted(cluster.name()));
+        }
+        return complete;
     }
 
     @Override

@@ -19,7 +19,8 @@ import java.io.IOException;
         description = {
             "Print shell exports that connect etcdctl to a cluster",
             "Exports ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY, and puts the"
-                    + " etcdctl of the cluster's version first on the PATH."
+                + " etcdctl of the cluster's version first on the PATH. For servers, exports the"
+                + " voters that respond; use cluster endpoints for permanent settings."
         },
         footer = {
             "  quorate cluster env prod",

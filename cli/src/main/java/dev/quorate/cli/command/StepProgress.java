@@ -7,6 +7,8 @@ import dev.quorate.manager.plan.model.Decision.Proceed;
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /// Prints one line for each finished step of an operation, and announces steps that are slow.
 final class StepProgress implements OperationListener {
@@ -42,6 +44,15 @@ final class StepProgress implements OperationListener {
             terminal.note(
                     "  ! Failed to %s: %s; retrying".formatted(step.step().summary(), result));
         }
+    }
+
+    @Override
+    public void hookRan(List<String> endpoints, Optional<String> problem) {
+        terminal.note(
+                problem.map(message -> "warning: " + message)
+                        .orElse(
+                                "  ✔ Ran the endpointsChanged hook with "
+                                        + Text.count(endpoints.size(), "endpoint")));
     }
 
     @Override

@@ -3,16 +3,16 @@ package dev.quorate.manager.apply;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.MemberFiles;
+import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
 /// Issues, locates and deletes member certificates.
 public interface MemberCertificates {
     /// Issues a member's certificates, replacing any existing ones.
-    void issue(String member, List<AlternativeName> names, Duration validity, Instant now)
+    void issue(String member, List<AlternativeName> names, TlsSettings tls, Instant now)
             throws IOException;
 
     MemberFiles of(String member);
@@ -25,9 +25,10 @@ public interface MemberCertificates {
         return new MemberCertificates() {
             @Override
             public void issue(
-                    String member, List<AlternativeName> names, Duration validity, Instant now)
+                    String member, List<AlternativeName> names, TlsSettings tls, Instant now)
                     throws IOException {
-                pki.issueMember(member, names, validity, now);
+                var extraNames = tls.extraNames().stream().map(AlternativeName::parse).toList();
+                pki.issueMember(member, names, extraNames, tls.leafValidity(), now);
             }
 
             @Override

@@ -210,8 +210,7 @@ public record StepExecutor(
             LockCheck permission)
             throws IOException {
         var host = host(hostName);
-        certificates.issue(
-                member, certificateNames(host), spec.tls().leafValidity(), clock.instant());
+        certificates.issue(member, certificateNames(host), spec.tls(), clock.instant());
         permission.check();
         hosts.writeRecord(
                 host,

@@ -103,6 +103,18 @@ public final class Cluster implements AutoCloseable {
                             public String managerUid() throws IOException {
                                 return stateDirectory.managerUid(state);
                             }
+
+                            @Override
+                            public Optional<EndpointsHook> hook(ClusterSpec spec) {
+                                return Optional.of(spec.endpointsHook())
+                                        .filter(command -> !command.isEmpty())
+                                        .map(command ->
+                                                new EndpointsHook(
+                                                        command,
+                                                        state,
+                                                        stateDirectory.root(),
+                                                        clock));
+                            }
                         },
                         etcd,
                         ports.hosts(),

@@ -59,6 +59,11 @@ public record ClusterContext(
 
         /// Returns this manager's ID as it appears in identity records.
         String managerUid() throws IOException;
+
+        /// Returns the spec's hook, or empty if it has none.
+        default Optional<EndpointsHook> hook(ClusterSpec spec) {
+            return Optional.empty();
+        }
     }
 
     String name() {
@@ -245,6 +250,7 @@ public record ClusterContext(
                         binaries,
                         restoredData,
                         clock),
+                subject.hook(spec),
                 turn,
                 steady,
                 listener);

@@ -168,6 +168,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         if (resumed.isEmpty() && !(decision instanceof Proceed)) {
             backoff.reset();
             record(decision);
+            runHookIfDue(spec, view);
             return pollInterval.untilNext(healthy, watch.clusters());
         }
         if (interrupted.pending().isPresent()) {
@@ -179,6 +180,27 @@ public final class ClusterReconciler implements ClusterMonitor {
             return pollInterval.untilNext(false, watch.clusters());
         }
         return act(spec, decision, resumed);
+    }
+
+    /// Catches up after a failed hook, a killed manager or a membership change outside Quorate.
+    private void runHookIfDue(ClusterSpec spec, ClusterView view)
+            throws IOException, InterruptedException {
+        var hook = cluster.subject().hook(spec);
+        if (hook.isEmpty() || !hook.get().due(view) || interrupted.holder().isPresent()) {
+            return;
+        }
+        try (var _ =
+                cluster.state()
+                        .locks()
+                        .takeYielding(Role.OPERATION, "endpointsChanged hook", USER)) {
+            if (!outdated(spec)) {
+                hook.get().catchUp(view, new LoggingOperationListener(cluster.name()));
+            }
+        } catch (OperatorException busy) {
+            if (busy.failure() != Failure.BUSY) {
+                throw busy;
+            }
+        }
     }
 
     private long orNow(@Nullable Long since) {

@@ -6,6 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /// Logs an operation's progress, with one line per step and per wait.
 final class LoggingOperationListener implements OperationListener {
@@ -41,6 +43,14 @@ final class LoggingOperationListener implements OperationListener {
                 .addKeyValue("reason", step.reason())
                 .addKeyValue("ms", took.toMillis())
                 .log(done ? step.step().completed() : "step failed: " + result);
+    }
+
+    @Override
+    public void hookRan(List<String> endpoints, Optional<String> problem) {
+        (problem.isEmpty() ? LOG.atInfo() : LOG.atWarn())
+                .addKeyValue("cluster", cluster)
+                .addKeyValue("endpoints", String.join(",", endpoints))
+                .log(problem.orElse("ran the endpointsChanged hook"));
     }
 
     /// Logs each wait once. The text after the first colon is progress, which changes on every

@@ -3,6 +3,8 @@ package dev.quorate.manager.control;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /// Receives an operation's progress.
 public interface OperationListener {
@@ -12,6 +14,11 @@ public interface OperationListener {
 
     /// Reports a wait. Called again when the reason changes.
     void waiting(String reason);
+
+    /// Reports a run of the `endpointsChanged` hook.
+    ///
+    /// @param problem empty if the hook succeeded
+    default void hookRan(List<String> endpoints, Optional<String> problem) {}
 
     static OperationListener none() {
         return new OperationListener() {

@@ -55,6 +55,7 @@ final class OperationRunner {
     private final ClusterSpec spec;
     private final ViewSupplier views;
     private final StepExecutor executor;
+    private final Optional<EndpointsHook> hook;
     private final RunControl turn;
     private final Clock clock;
     private final OperationListener listener;
@@ -127,12 +128,14 @@ final class OperationRunner {
             ClusterSpec spec,
             ViewSupplier views,
             StepExecutor executor,
+            Optional<EndpointsHook> hook,
             RunControl turn,
             Clock clock,
             OperationListener listener) {
         this.spec = spec;
         this.views = views;
         this.executor = executor;
+        this.hook = hook;
         this.turn = turn;
         this.clock = clock;
         this.listener = listener;
@@ -166,6 +169,20 @@ final class OperationRunner {
             var now = clock.instant();
             var history = recall.with(journal.written(), now);
             var decision = new Planner().decide(spec, view, history, now);
+            if (hook.isPresent()) {
+                turn.check();
+                var allowed =
+                        hook.get()
+                                .before(
+                                        decision,
+                                        view,
+                                        history.open().orElseThrow().intent(),
+                                        listener);
+                if (allowed.isEmpty()) {
+                    continue;
+                }
+                decision = allowed.get();
+            }
             switch (decision) {
                 case Converged(var reason) -> {
                     var voters = view.voters().stream().map(seen -> seen.member().id()).toList();

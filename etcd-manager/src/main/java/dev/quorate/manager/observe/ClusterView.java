@@ -90,6 +90,15 @@ public record ClusterView(
         return members.stream().filter(seen -> !seen.member().learner()).toList();
     }
 
+    /// Returns the sorted client URLs of all voters, including those that are down.
+    public List<String> voterUrls() {
+        return voters().stream()
+                .flatMap(voter -> voter.clientUrl().stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     public List<MemberView> learners() {
         return members.stream().filter(seen -> seen.member().learner()).toList();
     }

@@ -5,8 +5,10 @@ import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /// A member, its host, and the state derived from both.
 ///
@@ -156,6 +158,21 @@ public record MemberView(
     public Endpoint endpoint() {
         return external.map(at -> Endpoint.of(at.url()))
                 .orElseGet(() -> Observer.endpoint(host.orElseThrow().spec()));
+    }
+
+    /// Returns the URL for clients, or empty for a member without a host that has never started. A
+    /// loopback address is the last choice, because clients run on other machines.
+    public Optional<String> clientUrl() {
+        if (host.isPresent()) {
+            return Optional.of(host.get().spec().clientUrl());
+        }
+        return Stream.concat(
+                        external.map(at -> at.url().toString()).stream(),
+                        member.clientUrls().stream())
+                .filter(url -> url.matches("https?://([\\w.-]+|\\[[0-9A-Fa-f:.]+]):\\d+"))
+                .min(
+                        Comparator.comparing(
+                                url -> url.matches(".*//(localhost|127[.\\d]+|\\[::1]):\\d+")));
     }
 
     public Optional<Answered> answered() {

@@ -16,6 +16,7 @@ import java.util.Optional;
 ///   removed a single member
 /// @param hosts members are placed on the first suitable hosts; the rest are spares
 /// @param drills the schedule of restore drills; empty if none are scheduled
+/// @param endpointsHook the program and arguments to run when the voters change; empty for none
 /// @param external present for a cluster that Quorate does not manage. It has no hosts, and its
 ///   `version`, `members`, `etcd`, `tls` and `replacement` are meaningless.
 public record ClusterSpec(
@@ -29,9 +30,11 @@ public record ClusterSpec(
         BackupSettings backup,
         ObjectiveSettings objectives,
         Optional<CronSchedule> drills,
+        List<String> endpointsHook,
         Optional<ExternalSpec> external) {
     public ClusterSpec {
         hosts = List.copyOf(hosts);
+        endpointsHook = List.copyOf(endpointsHook);
     }
 
     /// Creates the spec of a managed cluster.
@@ -57,6 +60,7 @@ public record ClusterSpec(
                 backup,
                 objectives,
                 drills,
+                List.of(),
                 Optional.empty());
     }
 
@@ -73,6 +77,7 @@ public record ClusterSpec(
                 backup,
                 objectives,
                 drills,
+                endpointsHook,
                 Optional.of(wanted));
     }
 
@@ -84,7 +89,17 @@ public record ClusterSpec(
         }
     }
 
-    public record TlsSettings(Duration leafValidity, Duration caValidity) {}
+    /// @param extraNames further names and addresses for the members' server certificates
+    public record TlsSettings(Duration leafValidity, Duration caValidity, List<String> extraNames) {
+        public TlsSettings {
+            extraNames = List.copyOf(extraNames);
+        }
+
+        /// Creates settings without extra names.
+        public TlsSettings(Duration leafValidity, Duration caValidity) {
+            this(leafValidity, caValidity, List.of());
+        }
+    }
 
     /// Settings for automatic member replacement by the daemon.
     ///
@@ -162,7 +177,18 @@ public record ClusterSpec(
 
     public ClusterSpec withVersion(EtcdVersion wanted) {
         return new ClusterSpec(
-                name, wanted, members, hosts, etcd, tls, replacement, backup, objectives, drills);
+                name,
+                wanted,
+                members,
+                hosts,
+                etcd,
+                tls,
+                replacement,
+                backup,
+                objectives,
+                drills,
+                endpointsHook,
+                Optional.empty());
     }
 
     public ClusterSpec withHosts(List<HostSpec> wanted) {
@@ -189,7 +215,9 @@ public record ClusterSpec(
                 replacement,
                 backup,
                 objectives,
-                drills);
+                drills,
+                endpointsHook,
+                Optional.empty());
     }
 
     /// Returns a copy that encrypts backups for these recipients; an empty list disables
@@ -237,6 +265,7 @@ public record ClusterSpec(
                 wantedBackup,
                 objectives,
                 drills,
+                endpointsHook,
                 external);
     }
 

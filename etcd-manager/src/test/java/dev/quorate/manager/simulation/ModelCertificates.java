@@ -4,10 +4,10 @@ import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.KeyPairDirectory;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.apply.MemberCertificates;
+import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
@@ -19,7 +19,7 @@ record ModelCertificates(SimulatedProcess program) implements MemberCertificates
                     new KeyPairDirectory(Path.of("/var/lib/sim/server")));
 
     @Override
-    public void issue(String member, List<AlternativeName> names, Duration validity, Instant now)
+    public void issue(String member, List<AlternativeName> names, TlsSettings tls, Instant now)
             throws IOException {
         effect("issue certificates of " + member);
     }

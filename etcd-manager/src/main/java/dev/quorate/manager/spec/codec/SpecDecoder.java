@@ -11,8 +11,10 @@ import dev.quorate.manager.spec.value.DurationText;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.value.FlagNames;
+import dev.quorate.manager.spec.value.HostAddress;
 import dev.quorate.manager.spec.value.InvalidValueException;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.yaml.Field;
 import dev.quorate.manager.spec.yaml.IntegerText;
 import dev.quorate.manager.spec.yaml.ProblemCollector;
 import dev.quorate.manager.spec.yaml.Section;
@@ -104,12 +106,21 @@ public final class SpecDecoder {
                 backup,
                 objectives,
                 drills,
+                List.of(),
                 Optional.of(external));
     }
 
     private Optional<ClusterSpec> external(Optional<DnsLabel> name, Section section) {
         for (var key :
-                List.of("version", "members", "hosts", "etcd", "tls", "replacement", "ssh")) {
+                List.of(
+                        "version",
+                        "members",
+                        "hosts",
+                        "etcd",
+                        "tls",
+                        "replacement",
+                        "ssh",
+                        "hooks")) {
             section.field(key)
                     .ifPresent(field ->
                             field.refuseKey("does not apply to an external cluster", "remove it"));
@@ -163,6 +174,10 @@ public final class SpecDecoder {
                         .orElse(ReplacementDecoder.DEFAULT);
         var objectives = objectives(section, backup);
         var drills = drills(section);
+        var hook =
+                section.section("hooks", SectionSchema.HOOKS)
+                        .map(SpecDecoder::hook)
+                        .orElse(List.of());
         var settings = etcd.settings(knownFlags);
         refuseChange(section, version.orElse(EtcdVersion.DEFAULT));
         if (origin == SpecOrigin.USER
@@ -189,7 +204,9 @@ public final class SpecDecoder {
                         replacement,
                         backup,
                         objectives,
-                        drills));
+                        drills,
+                        hook,
+                        Optional.empty()));
     }
 
     /// Rejects a version other than the one whose flags were listed, which was read from the same
@@ -271,13 +288,36 @@ public final class SpecDecoder {
         return members;
     }
 
+    private static List<String> list(
+            Section section, String key, Field.Rule<String> rule, String remedy) {
+        return section.has(key)
+                ? section.requireList(key, rule, remedy).orElse(List.of())
+                : List.of();
+    }
+
+    private static List<String> hook(Section hooks) {
+        var remedy =
+                "list a program and its arguments, for example [/usr/local/bin/reload-haproxy]";
+        var command = list(hooks, "endpointsChanged", Scalar::text, remedy);
+        // The daemon and a user's shell have different search paths and working directories.
+        if (!command.isEmpty() && !command.getFirst().startsWith("/")) {
+            hooks.refuse("endpointsChanged", "the program is not an absolute path", remedy);
+        }
+        return command;
+    }
+
     private static TlsSettings tls(Section section) {
         var leaf = section.optional("leafValidity", LEAF, LEAF_REMEDY);
         var ca = section.optional("caValidity", CA, CA_REMEDY);
         var settings =
                 new TlsSettings(
                         leaf.orElse(TLS_DEFAULT.leafValidity()),
-                        ca.orElse(TLS_DEFAULT.caValidity()));
+                        ca.orElse(TLS_DEFAULT.caValidity()),
+                        list(
+                                section,
+                                "extraNames",
+                                value -> HostAddress.parse(value.text()).text(),
+                                "list DNS names or IP addresses, for example [etcd.example.com]"));
         var readable =
                 leaf.isPresent() == section.has("leafValidity")
                         && ca.isPresent() == section.has("caValidity");

@@ -16,6 +16,7 @@ import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
+import java.net.URI;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -65,15 +66,24 @@ public final class SpecWriter {
         open(1, "tls");
         duration(2, "leafValidity", spec.tls().leafValidity());
         duration(2, "caValidity", spec.tls().caValidity());
+        list("extraNames", spec.tls().extraNames());
+        if (!spec.endpointsHook().isEmpty()) {
+            open(1, "hooks");
+            list("endpointsChanged", spec.endpointsHook());
+        }
         replacement(spec.replacement());
+    }
+
+    private void list(String key, List<String> items) {
+        if (!items.isEmpty()) {
+            open(2, key);
+            items.forEach(item -> text.append("      - ").append(scalar(item)).append('\n'));
+        }
     }
 
     private void external(ExternalSpec external) {
         open(1, "external");
-        open(2, "endpoints");
-        external.endpoints()
-                .forEach(
-                        url -> text.append("      - ").append(scalar(url.toString())).append('\n'));
+        list("endpoints", external.endpoints().stream().map(URI::toString).toList());
         if (external.caFile().isPresent() || external.client().isPresent()) {
             open(2, "tls");
         }

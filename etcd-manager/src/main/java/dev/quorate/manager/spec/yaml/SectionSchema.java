@@ -37,8 +37,11 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                             "objectives",
                             "drills",
                             "external",
-                            "ssh"),
+                            "ssh",
+                            "hooks"),
                     Map.of());
+    public static final SectionSchema HOOKS =
+            new SectionSchema("spec.hooks", List.of("endpointsChanged"), Map.of());
 
     public static final SectionSchema SSH =
             new SectionSchema(
@@ -83,7 +86,8 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     Map.of());
 
     public static final SectionSchema TLS =
-            new SectionSchema("spec.tls", List.of("leafValidity", "caValidity"), Map.of());
+            new SectionSchema(
+                    "spec.tls", List.of("leafValidity", "caValidity", "extraNames"), Map.of());
 
     public static final SectionSchema REPLACEMENT =
             new SectionSchema(
@@ -173,7 +177,8 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     EXTERNAL_TLS,
                     EXTERNAL_AUTH,
                     SSH,
-                    HOST_SSH);
+                    HOST_SSH,
+                    HOOKS);
 
     String keysRemedy() {
         return "define " + path + " as a mapping (keys: " + String.join(", ", keys) + ")";

@@ -1,0 +1,56 @@
+package dev.quorate.app;
+
+import dev.quorate.OperatorException;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.HostFacts.MemberProcess;
+import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.spec.HostSpec;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// The identity record found on a host.
+///
+/// @param problem the reason if it is unknown which member the host has
+/// @param hangs whether the inspection timed out
+public record HostInspection(
+        HostSpec host, Optional<IdentityRecord> identity, Optional<String> problem, boolean hangs) {
+    /// Inspects all hosts at once, so that an unusable host neither hides nor delays the others.
+    public static List<HostInspection> all(Cluster cluster)
+            throws IOException, InterruptedException {
+        var all =
+                cluster.context()
+                        .fanOut()
+                        .map(cluster.spec().hosts(), host -> inspect(cluster, host));
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        return all;
+    }
+
+    private static HostInspection inspect(Cluster cluster, HostSpec host) {
+        try {
+            var facts = cluster.hosts().inspect(host, AppContext.PROBE_TIMEOUT);
+            if (facts.isEmpty()) {
+                return new HostInspection(
+                        host, Optional.empty(), Optional.of("its disk is not responding"), true);
+            }
+            var identity = facts.get().identity();
+            var unexplained =
+                    identity.isEmpty() && !(facts.get().process() instanceof MemberProcess.None);
+            return new HostInspection(
+                    host,
+                    identity,
+                    Optional.of("etcd is running there without an identity record")
+                            .filter(_ -> unexplained),
+                    false);
+        } catch (IOException | OperatorException | InterruptedException failed) {
+            return new HostInspection(
+                    host,
+                    Optional.empty(),
+                    Optional.of(String.valueOf(failed.getMessage())),
+                    false);
+        }
+    }
+}
