@@ -229,6 +229,9 @@ class AdoptionIT {
                             """
                                     .formatted(etcd.urls().getFirst()));
             quorate.succeed("cluster", "create", "-f", spec.toString());
+            assertThat(quorate.succeed("cluster", "endpoints", "prod").out().lines())
+                    .containsExactlyInAnyOrderElementsOf(
+                            etcd.urls().stream().map(Object::toString).toList());
 
             for (var command :
                     List.of(

@@ -1,5 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
+import dev.quorate.certs.AlternativeName;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
@@ -295,6 +296,13 @@ public final class SpecDecoder {
                 : List.of();
     }
 
+    private static String extraName(Scalar value) {
+        var name = HostAddress.parse(value.text()).text();
+        // Certificates have stricter rules than host addresses.
+        var _ = AlternativeName.parse(name);
+        return name;
+    }
+
     private static List<String> hook(Section hooks) {
         var remedy =
                 "list a program and its arguments, for example [/usr/local/bin/reload-haproxy]";
@@ -316,7 +324,7 @@ public final class SpecDecoder {
                         list(
                                 section,
                                 "extraNames",
-                                value -> HostAddress.parse(value.text()).text(),
+                                SpecDecoder::extraName,
                                 "list DNS names or IP addresses, for example [etcd.example.com]"));
         var readable =
                 leaf.isPresent() == section.has("leafValidity")
