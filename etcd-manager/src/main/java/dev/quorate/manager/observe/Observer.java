@@ -61,9 +61,12 @@ public final class Observer {
     /// since no new inspection starts until the previous one returns.
     private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
 
-    /// How long another server waits for a silent one. One answer in the whole grace period is
-    /// enough to prevent a replacement.
-    private static final Duration WITNESS_DEADLINE = Duration.ofSeconds(1);
+    /// How long another server has to report on a silent one.
+    private static final Duration WITNESS_DEADLINE = Duration.ofSeconds(10);
+
+    /// How long its report stands while it cannot be asked again. Otherwise one slow SSH call would
+    /// restart the grace period.
+    private static final Duration WITNESS_AGE_MAX = Duration.ofSeconds(30);
 
     private final Etcd etcd;
     private final Host hosts;
@@ -84,6 +87,9 @@ public final class Observer {
     /// The unreachable servers that had no member in the last observation. Probing them would only
     /// cost a timeout.
     private volatile Set<HostSpec> deadSpares = Set.of();
+
+    /// When each witness last failed to reach each silent server.
+    private final Map<List<HostSpec>, Instant> confirmed = new ConcurrentHashMap<>();
 
     /// The purpose of an observation, which decides how servers are inspected.
     public enum Purpose {
@@ -204,17 +210,25 @@ public final class Observer {
     }
 
     private Optional<String> doubt(HostSpec witness, HostSpec silent) {
+        var pair = List.of(witness, silent);
         try {
             // A member on this machine sees what the failed inspection saw.
-            return !witness.local() && hosts.reaches(witness, silent, WITNESS_DEADLINE)
-                    ? Optional.of("host %s still reaches it".formatted(witness.name()))
-                    : Optional.empty();
+            if (!witness.local() && hosts.reaches(witness, silent, WITNESS_DEADLINE)) {
+                confirmed.remove(pair);
+                return Optional.of("host %s still reaches it".formatted(witness.name()));
+            }
+            confirmed.put(pair, clock.instant());
+            return Optional.empty();
         } catch (IOException unknown) {
             LOG.debug("cannot check {} from {}", silent.name(), witness.name(), unknown);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
-        return Optional.of("host %s cannot confirm that it is down".formatted(witness.name()));
+        var age =
+                Duration.between(confirmed.getOrDefault(pair, Instant.EPOCH), clock.instant())
+                        .abs();
+        return Optional.of("host %s cannot confirm that it is down".formatted(witness.name()))
+                .filter(_ -> age.compareTo(WITNESS_AGE_MAX) > 0);
     }
 
     /// Checks which cluster a responding etcd belongs to. A host without a record, such as a spare,

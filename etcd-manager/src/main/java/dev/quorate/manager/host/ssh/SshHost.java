@@ -120,7 +120,7 @@ public final class SshHost implements Hosts {
 
     @Override
     public boolean reaches(HostSpec from, HostSpec to, Duration deadline) throws IOException {
-        var seconds = Double.toString(Math.max(100, deadline.toMillis() / 2) / 1000.0);
+        var seconds = Double.toString(Math.clamp(deadline.toMillis() / 2, 100, 1000) / 1000.0);
         return read(
                         from,
                         deadline,

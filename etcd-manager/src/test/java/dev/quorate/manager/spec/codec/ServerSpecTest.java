@@ -3,6 +3,7 @@ package dev.quorate.manager.spec.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.SshTarget;
 
@@ -50,6 +51,17 @@ class ServerSpecTest {
                                 Optional.of("ops"),
                                 Optional.of(Path.of("/etc/quorate/id_ed25519")),
                                 Optional.empty()));
+    }
+
+    @Test
+    void spreadsTheInitialMembersOverZones() {
+        var spec =
+                read(
+                        SPEC.replace("zone: b", "zone: a")
+                                .replace("192.0.2.14,", "192.0.2.14, zone: b,"));
+        assertThat(ClusterRegistry.placements(spec))
+                .extracting(placement -> placement.host())
+                .containsExactly("h1", "h3", "h4");
     }
 
     @Test

@@ -1,0 +1,291 @@
+package dev.quorate.tests.servers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.fixture.Ports;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.RecordingWriter;
+
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/// Tests what the daemon repairs on servers, and that it changes nothing while in doubt.
+@Tag("full")
+class ServerRepairIT {
+    private static final Duration GRACE = Duration.ofSeconds(3);
+    private static final String NO_BACKUPS =
+            "backup: {snapshots: {enabled: false}, archive: {enabled: false}}";
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+
+    private final int port = Ports.free();
+    private Fleet fleet;
+
+    @BeforeEach
+    void resetFleet() throws Exception {
+        fleet = Fleet.shared().reset();
+    }
+
+    private ManagedCluster createWithDaemon(int hosts, Duration hostLost) throws Exception {
+        var cluster =
+                fleet.create(
+                        quorate,
+                        "prod",
+                        3,
+                        hosts,
+                        NO_BACKUPS,
+                        "replacement: {grace: {dataLost: 1s, hostLost: %ds}}"
+                                .formatted(hostLost.toSeconds()));
+        quorate.start("daemon", "run", "--listen", "127.0.0.1:" + port);
+        awaitProbeAfter(Duration.ZERO);
+        return cluster;
+    }
+
+    @Test
+    void replacesAWipedMemberThroughALearner() throws Exception {
+        var cluster = createWithDaemon(3, GRACE);
+        try (var writer = RecordingWriter.to(cluster)) {
+            fleet.host(2)
+                    .succeed(
+                            "rm -rf /var/lib/etcd/prod/member; systemctl kill -s KILL"
+                                    + " quorate-etcd-prod");
+
+            awaitHealthy(cluster, "name", "prod-1", "prod-3", "prod-4");
+
+            assertThat(cluster.hasCompletedStep("AddLearner", "prod-4")).isTrue();
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
+    @Test
+    void replacesALostHostInItsZoneAndReusesItWhenItReturns() throws Exception {
+        var cluster = createWithDaemon(6, GRACE);
+        try (var writer = RecordingWriter.to(cluster)) {
+            // A dead spare must not block the repair.
+            fleet.host(4).kill();
+            fleet.host(3).kill();
+
+            awaitHealthy(cluster, "host", "h1", "h2", "h6");
+            writer.redirect(cluster.endpoints());
+            fleet.host(3).start();
+
+            await(
+                    "the old data in quarantine",
+                    () ->
+                            fleet.host(3)
+                                    .run(
+                                            "ls /var/lib/etcd/prod/quarantine-*; ls"
+                                                    + " /var/lib/quorate-etcd/prod/guard")
+                                    .out(),
+                    files -> files.contains("member") && !files.contains("identity.json"));
+            assertThat(
+                            fleet.host(3)
+                                    .run("pgrep -x etcd; find /etc/systemd -name 'quorate-etcd*'")
+                                    .out())
+                    .isEmpty();
+
+            fleet.host(6).disconnect();
+
+            awaitHealthy(cluster, "host", "h1", "h2", "h3");
+            writer.redirect(cluster.endpoints());
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
+    @Test
+    void movesTheMemberOfAHostThatIsRemovedFromTheSpec() throws Exception {
+        var cluster = fleet.create(quorate, "prod", 3, 5);
+        var withoutH2 = fleet.spec("prod", 3, 5).replaceAll(".*name: h2,.*\n", "");
+        var renamed = fleet.spec("prod", 3, 5).replace("name: h2,", "name: other,");
+        try (var writer = RecordingWriter.to(cluster)) {
+            apply(renamed).expectRefusal(6, "changes hosts that have members: h2");
+
+            assertThat(apply(withoutH2).expect(0).err()).contains("host h2 is no longer managed");
+
+            awaitHealthy(cluster, "host", "h1", "h3", "h5");
+            assertThat(Files.readString(cluster.directory().resolve("cluster.yaml")))
+                    .doesNotContain("h2");
+            assertThat(fleet.host(2).run("pgrep -x etcd").out()).isEmpty();
+
+            fleet.host(1).kill();
+            apply(withoutH2.replaceAll(".*name: h1,.*\n", "")).expect(0);
+
+            awaitHealthy(cluster, "host", "h3", "h5", "h4");
+            writer.redirect(cluster.endpoints());
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+
+        fleet.host(3).kill();
+        quorate.run("member", "stop", "h3", "-c", "prod", "--yes")
+                .expectRefusal(6, "cannot confirm that the member on host h3 is stopped");
+        quorate.run("cluster", "destroy", "prod", "--confirm", "prod")
+                .expectRefusal(6, "--override unreachable-hosts");
+        var destroyed =
+                quorate.succeed(
+                        "cluster",
+                        "destroy",
+                        "prod",
+                        "--confirm",
+                        "prod",
+                        "--override",
+                        "unreachable-hosts",
+                        "--reason",
+                        "lost");
+        assertThat(destroyed.out()).contains("except on unreachable hosts: h3");
+    }
+
+    @Test
+    void changesNothingWhileOnlySshOrTheManagerIsCutOff() throws Exception {
+        var cluster = createWithDaemon(4, GRACE);
+        var members = fleet.hosts().all().subList(0, 3);
+        var journal = cluster.journalLines();
+        var dropManager =
+                "iptables -A INPUT -s %s -j DROP".formatted(fleet.hosts().bridgeAddress());
+        try (var writer = RecordingWriter.to(cluster)) {
+            members.forEach(host -> host.succeed("systemctl stop ssh; pkill -x sshd || true"));
+            awaitProbeAfter(GRACE.multipliedBy(3));
+            assertThat(text(status().expect(0)))
+                    .contains("3/3 healthy", "SSH is unreachable on host h1 (etcd responds)");
+            members.forEach(host -> host.succeed("systemctl start ssh"));
+
+            fleet.host(3).succeed(dropManager);
+            awaitStatus("still reaches it");
+            awaitProbeAfter(GRACE.multipliedBy(3));
+            assertThat(text(status().expect(3)))
+                    .contains("prod-3 is unreachable: neither SSH nor etcd responds on host h3");
+
+            members.forEach(host -> host.succeed(dropManager));
+            awaitProbeAfter(GRACE.multipliedBy(3));
+            assertThat(status().expect(10).toString())
+                    .contains("quorate host check -c prod")
+                    .doesNotContain("restore plan");
+            members.forEach(host -> host.succeed("iptables -F"));
+
+            awaitHealthy(cluster, "name", "prod-1", "prod-2", "prod-3");
+            assertThat(cluster.journalLines()).isEqualTo(journal);
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
+    @Test
+    void changesNothingDuringAPartitionOrAReboot() throws Exception {
+        var cluster = createWithDaemon(4, Duration.ofMinutes(10));
+        var third = fleet.host(3);
+        try (var writer = RecordingWriter.to(cluster)) {
+            third.succeed(
+                    "iptables -A INPUT -s %s,%s -j DROP"
+                            .formatted(fleet.host(1).address(), fleet.host(2).address()));
+            awaitStatus("prod-3 is partitioned from the leader");
+            third.succeed("iptables -F; iptables -A INPUT -p tcp --dport 2379 -j DROP");
+            awaitStatus("prod-3 is running on host h3, but etcd is unreachable");
+
+            third.kill();
+            awaitStatus("replacing prod-3 after a grace period of 10m");
+            third.start();
+
+            awaitHealthy(cluster, "name", "prod-1", "prod-2", "prod-3");
+            assertThat(cluster.hasCompletedStep("RemoveMember", "prod-3")).isFalse();
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
+    @Test
+    void leavesRestartsToSystemdAndReportsACrashLoop() throws Exception {
+        var cluster = createWithDaemon(3, GRACE);
+        var journal = cluster.journalLines();
+        var host = fleet.host(2);
+
+        for (var crashes = 1; crashes <= 3; crashes++) {
+            var pid = host.succeed("pgrep -x etcd");
+            host.succeed("kill -9 " + pid);
+            await(
+                    "a new process",
+                    () -> host.run("pgrep -x etcd").out().strip(),
+                    now -> !now.isEmpty() && !now.equals(pid));
+        }
+
+        awaitStatus("prod-2 is crash-looping");
+        assertThat(cluster.journalLines()).isEqualTo(journal);
+
+        // Without its program the member exits until systemd gives up.
+        host.succeed("rm /opt/quorate/etcd/*/*/etcd; pkill -9 -x etcd");
+
+        await("the daemon to start the unit", cluster::journalLines, lines -> lines > journal);
+        awaitHealthy(cluster, "name", "prod-1", "prod-2", "prod-3");
+    }
+
+    private CommandRun apply(String spec) throws IOException {
+        return quorate.run(
+                "cluster", "apply", "-c", "prod", "-f", Fleet.file(quorate, spec), "--yes");
+    }
+
+    private CommandRun status() {
+        return quorate.run("cluster", "status", "prod", "--deadline", "5s");
+    }
+
+    private static String text(CommandRun run) {
+        return run.out().replaceAll("\\s+", " ");
+    }
+
+    private void awaitStatus(String expected) {
+        await(expected, () -> text(status()), text -> text.contains(expected));
+    }
+
+    private static void awaitHealthy(ManagedCluster cluster, String field, String... expected) {
+        await(
+                "healthy members " + List.of(expected),
+                cluster::status,
+                status ->
+                        status.path("health").asString().equals("HEALTHY")
+                                && ManagedCluster.each(status, field).equals(List.of(expected)));
+    }
+
+    /// Waits until the daemon has observed the cluster for this long, so that it has had its chance
+    /// to act.
+    private void awaitProbeAfter(Duration period) {
+        var time = Instant.now().plus(period).getEpochSecond();
+        var probed = Pattern.compile("(?m)^quorate_cluster_probe_timestamp_seconds\\S+ (\\S+)$");
+        await(
+                "a later probe",
+                () -> probed.matcher(metrics()),
+                match -> match.find() && Double.parseDouble(match.group(1)) > time);
+    }
+
+    private String metrics() {
+        try (var in =
+                URI.create("http://127.0.0.1:%d/metrics".formatted(port)).toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException notListening) {
+            return "";
+        }
+    }
+
+    private static <T> void await(String what, Callable<T> value, Predicate<T> condition) {
+        Awaitility.await(what)
+                .atMost(Duration.ofMinutes(3))
+                .pollInSameThread()
+                .pollInterval(Duration.ofSeconds(1))
+                .until(value, condition);
+    }
+}
