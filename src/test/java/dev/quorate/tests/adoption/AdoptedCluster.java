@@ -65,7 +65,8 @@ final class AdoptedCluster {
         var spec = Files.readString(quorate.home().resolve("clusters/prod/cluster.yaml"));
         assertThat(spec).contains(from);
         var copy = Files.writeString(directory.resolve("copy.yaml"), spec.replace(from, to));
-        quorate.succeed("cluster", "apply", "-c", "prod", "-f", copy.toString(), "--yes");
+        quorate.succeed(
+                "cluster", "apply", "-c", "prod", "-f", copy.toString(), "--confirm", "prod");
     }
 
     /// Starts the daemon and waits until it archives.

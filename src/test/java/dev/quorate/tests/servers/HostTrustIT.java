@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.Quorate;
 
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 
 /// Records and replaces host keys.
@@ -81,6 +83,8 @@ class HostTrustIT {
                 .expectRefusal(5, "h9");
         quorate.run("member", "logs", "h2", "-c", "prod")
                 .expectRefusal(15, old, fingerprint(2), remedy);
+        quorate.run("member", "stop", "h2", "-c", "prod", "--yes").expectRefusal(15, remedy);
+        quorate.run("cluster", "destroy", "prod", "--confirm", "prod").expectRefusal(15, remedy);
         assertThat(recorded).hasContent(before);
 
         quorate.succeed("host", "trust", "-c", "prod", "--replace", "h2", "--yes");
@@ -135,6 +139,17 @@ class HostTrustIT {
                     .content()
                     .startsWith("[%s]:2222 ".formatted(fleet.host(1).address()));
             WITH_CONFIG.succeedInSubprocess("cluster", "create", "-f", file);
+
+            // Only a machine that is silent towards a working jump host can be replaced.
+            fleet.host(1).disconnect();
+            Awaitility.await("the server to count as silent")
+                    .atMost(Duration.ofMinutes(2))
+                    .until(() ->
+                            WITH_CONFIG
+                                    .start("host", "check", "-c", "prod")
+                                    .await(Duration.ofMinutes(1))
+                                    .toString()
+                                    .contains("connection timed out or no route to host"));
         } finally {
             fleet.host(1).succeed("systemctl stop second-sshd");
             Directories.delete(BIN);

@@ -135,6 +135,8 @@ class ServerRepairIT {
         }
 
         fleet.host(3).kill();
+        quorate.run("member", "restart", "-c", "prod", "--yes")
+                .expectRefusal(6, "host h3 cannot be inspected");
         quorate.run("member", "stop", "h3", "-c", "prod", "--yes")
                 .expectRefusal(6, "cannot confirm that the member on host h3 is stopped");
         quorate.run("cluster", "destroy", "prod", "--confirm", "prod")
@@ -235,6 +237,35 @@ class ServerRepairIT {
         awaitHealthy(cluster, "name", "prod-1", "prod-2", "prod-3");
     }
 
+    @Test
+    void keepsAMemberWhoseDiskIsFullAndStartsItWhenThereIsSpace() throws Exception {
+        var host = fleet.host(2);
+        host.succeed("mkdir -p /var/lib/etcd; mount -t tmpfs -o size=9g volume /var/lib/etcd");
+        var cluster = createWithDaemon(4, GRACE);
+        try (var writer = RecordingWriter.to(cluster)) {
+            host.succeed(
+                    "mount -o remount,size=$(df -k --output=used /var/lib/etcd | tail -n 1 | tr -d"
+                            + " ' ')k /var/lib/etcd");
+            awaitStatus("no space left on device");
+            awaitProbeAfter(GRACE.multipliedBy(3));
+            assertThat(cluster.hasCompletedStep("RemoveMember", "prod-2")).isFalse();
+
+            host.succeed("mount -o remount,size=9g /var/lib/etcd");
+
+            awaitHealthy(cluster, "name", "prod-1", "prod-2", "prod-3");
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
+    @Test
+    void namesTheCauseOfAFailedFirstStart() throws Exception {
+        var spec = fleet.spec("prod", 1, 1, "etcd: {flags: {auto-compaction-mode: sometimes}}");
+
+        quorate.run("cluster", "create", "-f", Fleet.file(quorate, spec))
+                .expectRefusal(6, "sometimes");
+    }
+
     private CommandRun apply(String spec) throws IOException {
         return quorate.run(
                 "cluster", "apply", "-c", "prod", "-f", Fleet.file(quorate, spec), "--yes");
@@ -249,7 +280,10 @@ class ServerRepairIT {
     }
 
     private void awaitStatus(String expected) {
-        await(expected, () -> text(status()), text -> text.contains(expected));
+        await(
+                expected,
+                () -> status().toString().replaceAll("\\s+", " "),
+                text -> text.contains(expected));
     }
 
     private static void awaitHealthy(ManagedCluster cluster, String field, String... expected) {

@@ -45,6 +45,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /// The host contract over SSH, and the behavior that only servers have. The member is a real etcd
@@ -210,12 +211,65 @@ class SshHostIT extends HostContract {
     }
 
     @Test
+    void continuesAboveAnInheritedEpochButNotAboveALaterManager() throws Exception {
+        startNewMember();
+        ssh.fenced(new Epoch(7)).writeRecord(host(), identity(State.JOINED));
+        var epoch = new AtomicLong(1);
+        var restored =
+                ssh.fenced(
+                        new Host.Fence() {
+                            @Override
+                            public long epoch() {
+                                return epoch.get();
+                            }
+
+                            @Override
+                            public void raiseAbove(long seen) {
+                                epoch.set(seen + 1);
+                            }
+                        });
+
+        restored.writeRecord(host(), identity(State.JOINED));
+        assertThat(epoch).hasValue(8);
+
+        ssh.fenced(new Epoch(20)).writeRecord(host(), identity(State.JOINED));
+        assertThat(facts().unit().orElseThrow().epoch()).isEqualTo(20);
+        assertRefused(ErrorCode.LOCK_LOST, () -> restored.stop(host(), TIMEOUT));
+        assertThat(facts().process()).isInstanceOf(MemberProcess.Running.class);
+    }
+
+    @Test
+    void doesNotRepeatADeniedLogin() {
+        server.succeed("rm /etc/sudoers.d/ops");
+        assertSshFails(ErrorCode.SSH_SUDO_FAILED, "sudo");
+        server.succeed("echo 'ops ALL=(ALL) NOPASSWD:ALL' >/etc/sudoers.d/ops");
+
+        assertSshFails(ErrorCode.SSH_SUDO_FAILED, "sudo");
+    }
+
+    @Test
+    void acceptsTheErrorTextOfUutils() throws Exception {
+        server.succeed(
+"""
+printf '%s\\n' '#!/bin/bash' 'set -o pipefail; /usr/bin/stat "$@" 2>&1 | sed "s/or directory$/& (os error 2)/"' >/usr/local/bin/stat
+chmod +x /usr/local/bin/stat
+""");
+        try {
+            assertThat(facts().data()).isEqualTo(Data.NONE);
+        } finally {
+            server.succeed("rm /usr/local/bin/stat");
+        }
+    }
+
+    @Test
     void uploadThatOutlivesItsEpochHasNoEffect() throws Exception {
         var upload = pausedUpload(preparedData());
         ssh.fenced(new Epoch(2)).stop(host(), TIMEOUT);
         server.succeed("kill -CONT $(pgrep -x tar)");
 
-        assertThatThrownBy(upload::get).cause().hasMessageStartingWith("lost the lock");
+        assertThatThrownBy(upload::get)
+                .cause()
+                .hasMessageContaining("another manager has taken over");
         assertThat(server.succeed("ls -A " + DATA)).isEmpty();
     }
 

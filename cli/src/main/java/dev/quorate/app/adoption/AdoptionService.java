@@ -29,6 +29,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDecoder;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
@@ -92,7 +93,12 @@ public record AdoptionService(AppContext app) {
     /// The result of `cluster forget`, or of applying a spec.
     ///
     /// @param changed false if there was nothing to do, or for a dry run
-    public record Outcome(String name, boolean changed) {}
+    /// @param changes the fields of the spec that differ
+    public record Outcome(String name, boolean changed, List<SpecDiff.Change> changes) {
+        public Outcome(String name, boolean changed) {
+            this(name, changed, List.of());
+        }
+    }
 
     /// Returns the file in which a password from the environment is saved.
     public Path passwordFile(String name) throws IOException {
@@ -294,10 +300,11 @@ public record AdoptionService(AppContext app) {
             throws IOException {
         var command = "cluster apply -c " + cluster.name();
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
+            var changes = SpecDiff.between(cluster.spec(), desired);
             cluster.write(desired);
             record(cluster, "apply", command, caller);
+            return new Outcome(cluster.name(), true, changes);
         }
-        return new Outcome(cluster.name(), true);
     }
 
     /// Returns whether [#forget] has anything to do.

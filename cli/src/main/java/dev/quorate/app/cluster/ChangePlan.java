@@ -8,7 +8,9 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
 
+import java.util.List;
 import java.util.Optional;
 
 /// A proposed change to a cluster, which [ChangeService#apply] carries out.
@@ -26,6 +28,10 @@ public record ChangePlan(
         String command,
         PlanPreview preview,
         Optional<Refuse> unfinishedDestroy) {
+    /// Returns the fields of the stored spec that the plan changes.
+    public List<SpecDiff.Change> changes() {
+        return SpecDiff.between(current, desired);
+    }
 
     /// Checks that the change can be started.
     ///

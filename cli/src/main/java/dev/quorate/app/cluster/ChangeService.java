@@ -11,6 +11,7 @@ import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.OperationReport;
+import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.VersionChangeGuard;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -54,6 +55,9 @@ public record ChangeService(AppContext app) {
             throws IOException, InterruptedException {
         var current = cluster.spec();
         var preview = preview(cluster, intent, desired);
+        if (preview.end() instanceof Refuse refuse && refuse.code() == ErrorCode.HOST_UNREACHABLE) {
+            requireKnownHostKeys(cluster);
+        }
         // Reconciling and starting members take every step that they can. Any other change is
         // either done completely or not started.
         if (preview.end() instanceof Refuse
@@ -66,6 +70,21 @@ public record ChangeService(AppContext app) {
                         : IncompleteLifecycle.unfinishedDestroy(cluster);
         return new ChangePlan(
                 cluster, intent, current, desired, command, preview, unfinishedDestroy);
+    }
+
+    /// A changed host key is not an outage, so it must not be reported with the remedies for one.
+    private static void requireKnownHostKeys(Cluster cluster)
+            throws IOException, InterruptedException {
+        for (var host : cluster.spec().hosts()) {
+            try {
+                var _ = cluster.hosts().inspect(host, AppContext.PROBE_TIMEOUT);
+            } catch (IOException failed) {
+                if (failed instanceof SshException ssh
+                        && ssh.error().code() == ErrorCode.SSH_HOST_KEY_CHANGED) {
+                    throw ssh.error().withUnchanged("Nothing was changed.");
+                }
+            }
+        }
     }
 
     private PlanPreview preview(Cluster cluster, Intent intent, ClusterSpec desired)

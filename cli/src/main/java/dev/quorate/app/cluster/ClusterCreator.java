@@ -90,7 +90,10 @@ public record ClusterCreator(AppContext app) {
                         .map(placement -> placement.host())
                         .toList();
         return new DryRun(
-                DryRunResult.of(spec.name(), preview), spec.version().toString(), hosts, preview);
+                DryRunResult.of(spec.name(), List.of(), preview),
+                spec.version().toString(),
+                hosts,
+                preview);
     }
 
     /// Installs etcd if needed, issues the certificates and starts the members.

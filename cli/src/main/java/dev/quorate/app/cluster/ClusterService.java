@@ -8,6 +8,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
@@ -104,20 +105,18 @@ public record ClusterService(AppContext app) {
     /// @param overrideReason present to skip all unreachable hosts; see [#UNREACHABLE_HOSTS]
     public ChangePlan planDestroy(Cluster cluster, Optional<String> overrideReason)
             throws IOException, InterruptedException {
-        var spec = cluster.spec();
-        if (overrideReason.isPresent() || !spec.hosts().stream().allMatch(HostSpec::local)) {
+        var skipped = List.<String>of();
+        if (overrideReason.isPresent()
+                || !cluster.spec().hosts().stream().allMatch(HostSpec::local)) {
             var view = cluster.observe(AppContext.PROBE_TIMEOUT);
-            spec =
-                    spec.withHosts(
-                            view.hosts().stream()
-                                    .map(at ->
-                                            !at.reachable()
-                                                            && (overrideReason.isPresent()
-                                                                    || !MemberHosts.mayHaveMember(
-                                                                            view, at))
-                                                    ? at.spec().asDraining()
-                                                    : at.spec())
-                                    .toList());
+            skipped =
+                    view.hosts().stream()
+                            .filter(at ->
+                                    !at.reachable()
+                                            && (overrideReason.isPresent()
+                                                    || !MemberHosts.mayHaveMember(view, at)))
+                            .map(HostView::name)
+                            .toList();
         }
         var command =
                 "cluster destroy "
@@ -129,7 +128,7 @@ public record ClusterService(AppContext app) {
                                                         UNREACHABLE_HOSTS,
                                                         ShellText.quoted(reason)))
                                 .orElse("");
-        return new ChangeService(app).plan(cluster, new Intent.Destroy(), spec, command);
+        return new ChangeService(app).plan(cluster, new Intent.Destroy(skipped), command);
     }
 
     /// Returns the members that are running with other flags than the plan's spec sets.

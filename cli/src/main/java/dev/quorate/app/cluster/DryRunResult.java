@@ -5,6 +5,7 @@ import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.codec.SpecDiff;
 
 import java.util.List;
 import java.util.Optional;
@@ -12,9 +13,14 @@ import java.util.Optional;
 /// The steps that a change would take.
 ///
 /// @param operation always empty, because a dry run is not journaled
+/// @param changes the fields of the spec that would change
 /// @param end the state after the last step, or the refusal that stops the change
 public record DryRunResult(
-        Optional<String> operation, String cluster, List<Step> steps, String end) {
+        Optional<String> operation,
+        String cluster,
+        List<SpecDiff.Change> changes,
+        List<Step> steps,
+        String end) {
 
     /// A planned step and the quorum after it.
     public record Step(String step, String reason, QuorumAfter quorum) {}
@@ -22,7 +28,8 @@ public record DryRunResult(
     /// The voter counts after a step.
     public record QuorumAfter(int voters, int healthy, int required, int failureTolerance) {}
 
-    public static DryRunResult of(String cluster, PlanPreview preview) {
+    public static DryRunResult of(
+            String cluster, List<SpecDiff.Change> changes, PlanPreview preview) {
         var end =
                 switch (preview.end()) {
                     case Converged converged -> converged.reason();
@@ -33,6 +40,7 @@ public record DryRunResult(
         return new DryRunResult(
                 Optional.empty(),
                 cluster,
+                changes,
                 preview.steps().stream().map(DryRunResult::step).toList(),
                 end);
     }

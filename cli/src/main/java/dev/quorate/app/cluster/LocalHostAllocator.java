@@ -4,13 +4,54 @@ import dev.quorate.app.AppContext;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 
-/// Adds hosts to the spec of a cluster that runs entirely on this machine.
-final class LocalHostAllocator {
+/// Chooses the ports and data directories of hosts on this machine.
+public final class LocalHostAllocator {
     private LocalHostAllocator() {}
+
+    /// Returns a reader for a user's spec. A local host without ports or a data directory keeps
+    /// those in the cluster's stored spec, or gets new ones.
+    public static SpecReader reader(AppContext app) throws IOException {
+        var chosen = new HashMap<String, HostSpec>();
+        return new SpecReader(app.stateDirectory().store())
+                .withLocalDefaults((cluster, name) -> {
+                    if (!chosen.containsKey(name)) {
+                        chosen.put(name, host(app, cluster, name, chosen.values()));
+                    }
+                    return chosen.get(name);
+                });
+    }
+
+    private static HostSpec host(
+            AppContext app, String cluster, String name, Collection<HostSpec> chosen) {
+        try {
+            var specs = app.clusters().specs();
+            var stored =
+                    specs.stream()
+                            .filter(spec -> spec.name().equals(cluster))
+                            .flatMap(spec -> spec.host(name).stream())
+                            .filter(HostSpec::local)
+                            .findFirst();
+            if (stored.isPresent()) {
+                return stored.get();
+            }
+            var claimed = new HashSet<>(LocalClusterSpec.portsOf(specs));
+            chosen.forEach(host -> claimed.addAll(List.of(host.clientPort(), host.peerPort())));
+            return new LocalClusterSpec(app.ports(), claimed)
+                    .host(name, app.stateDirectory().root().resolve("data").resolve(cluster));
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+    }
 
     /// Returns the spec with enough hosts for `members` members. A spec with remote hosts is
     /// returned unchanged.

@@ -3,6 +3,7 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
 import dev.quorate.app.HostInspection;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.IdentityRecord;
@@ -23,15 +24,18 @@ public final class MemberHosts {
 
     private MemberHosts() {}
 
-    /// Returns the hosts that have a member of this cluster, according to their identity records;
-    /// no member is contacted. A host whose disk hangs is included, because its member may still be
-    /// serving.
+    /// Returns the hosts that have a member of this cluster, according to their identity records. A
+    /// host that cannot be inspected is included unless it is known to be a spare, because its
+    /// member may still be serving.
     public static List<HostSpec> occupied(Cluster cluster)
             throws IOException, InterruptedException {
         var uid = cluster.record().uid();
         var hosts = new ArrayList<HostSpec>();
         for (var each : HostInspection.all(cluster)) {
             if (each.hangs()
+                    || (!each.host().local()
+                            && each.problem().isPresent()
+                            && mayHaveMember(cluster, each.host()))
                     || each.identity()
                             .map(IdentityRecord::clusterUid)
                             .filter(uid::equals)
@@ -40,6 +44,12 @@ public final class MemberHosts {
             }
         }
         return hosts.isEmpty() ? cluster.spec().hosts() : hosts;
+    }
+
+    private static boolean mayHaveMember(Cluster cluster, HostSpec host)
+            throws IOException, InterruptedException {
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        return mayHaveMember(view, view.host(host.name()).orElseThrow());
     }
 
     /// Returns the hosts that clients can use. A server may serve etcd while SSH is down, so the

@@ -43,7 +43,7 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
 
     /// Reads the spec of a new managed or external cluster.
     public ClusterSpec readAny(Path file) throws IOException, InterruptedException {
-        return read(file, new SpecReader(app.stateDirectory().store()), List.of());
+        return read(file, LocalHostAllocator.reader(app), List.of());
     }
 
     /// Reads a changed spec and checks that it can be applied to the existing cluster.
@@ -53,7 +53,7 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
         var loaded =
                 read(
                         file,
-                        new SpecReader(app.stateDirectory().store()).withCurrentSpec(current),
+                        LocalHostAllocator.reader(app).withCurrentSpec(current),
                         current.hosts());
         var desired = app.clusters().keepingAssignedStore(loaded, current);
         if (!desired.name().equals(current.name())) {

@@ -12,6 +12,7 @@ import picocli.CommandLine.Parameters;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /// Runs etcdctl against a cluster.
 @Command(
@@ -19,6 +20,7 @@ import java.util.List;
         description = {
             "Run etcdctl with a cluster's endpoints and certificates",
             "Uses the etcdctl of the cluster's etcd version, and exits with etcdctl's exit code."
+                    + " Flags such as --endpoints replace Quorate's values."
         },
         footer = {
             "  quorate etcdctl -c prod -- endpoint status -w table",
@@ -45,6 +47,14 @@ public final class EtcdctlCommand extends BaseCommand {
             etcdctl = new ProcessBuilder(command).inheritIO();
             etcdctl.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
             etcdctl.environment().putAll(new ClusterService(app()).etcdctlVariables(cluster));
+        }
+        // etcdctl refuses a flag that is also set in the environment.
+        for (var argument : arguments) {
+            if (argument.startsWith("--")) {
+                var flag = argument.substring(2).replaceFirst("(?s)=.*", "");
+                etcdctl.environment()
+                        .remove("ETCDCTL_" + flag.toUpperCase(Locale.ROOT).replace('-', '_'));
+            }
         }
         return etcdctl.start().waitFor();
     }

@@ -5,12 +5,14 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.AdoptionService.Adopted;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
+import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
 
 import org.jspecify.annotations.Nullable;
 
@@ -92,13 +94,16 @@ record AdoptionFlow(
     }
 
     /// Checks a changed spec and, unless this is a dry run, stores it.
-    int apply(Cluster cluster, @Nullable Path file) throws IOException, InterruptedException {
+    int apply(Cluster cluster, @Nullable Path file, @Nullable String confirm)
+            throws IOException, InterruptedException {
         var desired = service.planChange(cluster, file, terminal);
-        var unchanged = desired.equals(cluster.spec());
+        var changes = SpecDiff.between(cluster.spec(), desired);
+        var unchanged = changes.isEmpty();
+        PlanView.printChanges(terminal, changes);
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());
         if (unchanged || change.dryRun) {
             terminal.print(
-                    new Outcome(cluster.name(), false),
+                    new Outcome(cluster.name(), false, changes),
                     format,
                     _ ->
                             terminal.data(
@@ -107,7 +112,7 @@ record AdoptionFlow(
                                             : "Would update the %s. Nothing was changed."
                                                     .formatted(subject)));
         } else {
-            terminal.confirm(change, "Update the " + subject);
+            terminal.confirmSpec(change, confirm, cluster.name(), changes);
             terminal.print(
                     service.change(cluster, desired, change.lockTimeout(), caller),
                     format,

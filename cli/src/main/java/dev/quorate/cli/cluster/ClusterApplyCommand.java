@@ -44,6 +44,12 @@ public final class ClusterApplyCommand extends ChangeCommand {
             description = "Changed spec to store and apply (default: the stored spec).")
     private @Nullable Path file;
 
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description = "Cluster name, to confirm a spec that weakens protection.")
+    private @Nullable String confirm;
+
     @Mixin private ClusterOption option;
 
     @Override
@@ -57,11 +63,14 @@ public final class ClusterApplyCommand extends ChangeCommand {
                                 change,
                                 output.format,
                                 caller())
-                        .apply(cluster, file);
+                        .apply(cluster, file, confirm);
             }
             awaitReady(cluster);
             var plan = service.planApply(cluster, file, terminal());
-            execute(plan, prompt("Apply"), subject(cluster) + " reconciled");
+            execute(
+                    plan,
+                    () -> terminal().confirmSpec(change, confirm, cluster.name(), plan.changes()),
+                    subject(cluster) + " reconciled");
             var complete = reissueCertificates(cluster, plan.desired().tls().extraNames());
             var drift = service.flagDrift(plan);
             printDrift(terminal(), cluster.name(), drift);

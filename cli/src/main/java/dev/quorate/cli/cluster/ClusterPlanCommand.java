@@ -24,7 +24,7 @@ import java.nio.file.Path;
 @Command(
         name = "plan",
         description = {
-            "Show the steps that `cluster apply` would take",
+            "Show the spec changes and steps that `cluster apply` would make",
             "Changes nothing. Exits with code 0 whether or not there are steps to take."
         },
         footer = {"  quorate cluster plan prod", "  quorate cluster plan prod -f prod.yaml"})
@@ -56,7 +56,7 @@ public final class ClusterPlanCommand extends BaseCommand {
                                 dryRun,
                                 output.format,
                                 caller())
-                        .apply(cluster, file);
+                        .apply(cluster, file, null);
             }
             AppContext.requireNotDestroyed(cluster);
             var plan = service.planApply(cluster, file, terminal);

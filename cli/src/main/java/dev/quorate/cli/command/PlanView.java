@@ -9,6 +9,7 @@ import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.codec.SpecDiff;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -24,16 +25,35 @@ public final class PlanView {
     public static void printDryRun(Terminal terminal, ChangePlan plan, Format format) {
         var preview = plan.preview();
         noteUnfinishedDestroy(terminal, plan);
+        var changes = plan.changes();
         terminal.print(
-                DryRunResult.of(plan.cluster().name(), preview),
+                DryRunResult.of(plan.cluster().name(), changes, preview),
                 format,
-                _ ->
+                _ -> {
+                    printChanges(terminal, changes);
+                    var update =
+                            "update %s of the spec".formatted(Text.count(changes.size(), "field"));
+                    if (!changes.isEmpty()
+                            && preview.steps().isEmpty()
+                            && preview.end() instanceof Converged) {
+                        terminal.data("Would %s. Nothing was changed.".formatted(update));
+                    } else {
                         printDryRun(
                                 terminal,
                                 plan.command(),
                                 preview,
                                 "Would take %s. Nothing was changed."
-                                        .formatted(Text.count(preview.steps().size(), "step"))));
+                                        .formatted(Text.count(preview.steps().size(), "step")));
+                    }
+                });
+    }
+
+    /// Prints the fields of a spec that change, if any.
+    public static void printChanges(Terminal terminal, List<SpecDiff.Change> changes) {
+        if (!changes.isEmpty()) {
+            terminal.note("Spec changes:");
+            changes.forEach(change -> terminal.note("  " + Text.printable(change.toString())));
+        }
     }
 
     /// Prints the steps of a plan that will not be applied, followed by a summary.
@@ -51,6 +71,7 @@ public final class PlanView {
     /// Prints a plan that is about to be confirmed.
     static void print(Terminal terminal, ChangePlan plan) {
         noteUnfinishedDestroy(terminal, plan);
+        printChanges(terminal, plan.changes());
         printSteps(terminal, plan.command(), plan.preview());
     }
 

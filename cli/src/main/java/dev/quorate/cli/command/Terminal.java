@@ -14,6 +14,7 @@ import dev.quorate.cli.output.RowStream;
 import dev.quorate.cli.output.ShutdownHook;
 import dev.quorate.cli.output.Table;
 import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.spec.codec.SpecDiff;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ import picocli.CommandLine;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -192,6 +194,32 @@ public final class Terminal implements ProgressListener {
         var answer = ask("Type the cluster name to confirm: ");
         if (answer == null || !answer.strip().equals(name)) {
             throw unconfirmed("canceled", "run the same command again to retry");
+        }
+    }
+
+    /// Confirms a changed spec, by the cluster's name if a change weakens protection.
+    ///
+    /// @param given the value of `--confirm`, or null
+    public void confirmSpec(
+            ChangeOptions options,
+            @Nullable String given,
+            String name,
+            List<SpecDiff.Change> changes)
+            throws IOException {
+        var weakened =
+                changes.stream()
+                        .filter(SpecDiff.Change::weakens)
+                        .map(SpecDiff.Change::field)
+                        .toList();
+        if (weakened.isEmpty() && given == null) {
+            confirm(options, "Apply");
+        } else {
+            confirmByName(
+                    options,
+                    given,
+                    name,
+                    "warning: this weakens the protection of cluster \"%s\": %s"
+                            .formatted(name, String.join(", ", weakened)));
         }
     }
 

@@ -287,12 +287,27 @@ class RemedyTest {
 
     /// Removing the member first would leave only two of three members.
     @Test
-    void movingAMemberSuggestsReplaceInsteadOfRemove() throws IOException {
+    void movingAMemberSuggestsANewHostInsteadOfRemove() throws IOException {
         var file = directory.resolve("changed.yaml");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             // Validating flags would require the etcd binary.
             var spec = cluster.spec().withFlags(Map.of());
             var host = spec.hosts().getFirst();
+            var owner = cluster.owner();
+            Files.createDirectories(host.localDataDir());
+            cluster.hosts()
+                    .writeRecord(
+                            host,
+                            new IdentityRecord(
+                                    owner.managerUid(),
+                                    "dev",
+                                    owner.clusterUid(),
+                                    cluster.record().incarnation(),
+                                    "dev-1",
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    IdentityRecord.State.JOINED,
+                                    Instant.now()));
             var moved =
                     new HostSpec(
                             host.name(),
@@ -312,7 +327,7 @@ class RemedyTest {
                 .contains(
                         "copy these hosts unchanged from "
                                 + shell.home().resolve("clusters/dev/cluster.yaml"),
-                        "quorate member replace MEMBER --with HOST -c dev")
+                        "add another host with a new name")
                 .doesNotContain("member remove");
     }
 

@@ -176,7 +176,10 @@ public final class ClusterRegistry {
     public void change(Cluster cluster, ClusterSpec wanted) throws IOException {
         try (var _ = stateDirectory.lockPorts()) {
             var known = cluster.spec().hosts();
-            var added = wanted.hosts().stream().filter(host -> !known.contains(host)).toList();
+            var added =
+                    wanted.hosts().stream()
+                            .filter(host -> known.stream().noneMatch(host::samePlaceAs))
+                            .toList();
             if (!added.isEmpty()) {
                 requireOwnPorts(cluster.name(), added);
             }

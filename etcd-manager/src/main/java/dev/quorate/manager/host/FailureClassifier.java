@@ -5,6 +5,7 @@ import dev.quorate.manager.host.MemberFailure.Cause;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /// Determines from its log why etcd exited. Supports 3.4 (both log formats) to 3.7.
@@ -138,6 +139,19 @@ public final class FailureClassifier {
                                     .or(() -> unknown);
                 })
                 .orElse(MemberFailure.NONE);
+    }
+
+    /// Like [#classify], for a member that has not joined yet. If it exits before writing any data,
+    /// the start guard refuses the restart by systemd, which would hide the cause.
+    public static MemberFailure classifyFirstStart(List<String> log) {
+        var before =
+                classify(
+                        log.stream()
+                                .filter(line -> !line.startsWith(REFUSED + "DATA_LOST"))
+                                .toList());
+        return Set.of(Cause.PORT_TAKEN, Cause.TLS_FILES, Cause.CONFIG).contains(before.cause())
+                ? before
+                : classify(log);
     }
 
     private static boolean serves(String line) {

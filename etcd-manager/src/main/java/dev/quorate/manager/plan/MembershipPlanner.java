@@ -28,7 +28,7 @@ import java.util.Optional;
 ///   member is added first, so that fault tolerance never drops.
 /// - A healthy member is removed only after its replacement has been promoted.
 record MembershipPlanner(PlanContext context) {
-    private static final int JOINS_MAX = 3;
+    static final int JOINS_MAX = 3;
 
     Optional<Decision> decide() {
         return switch (context.operation().intent()) {
@@ -72,8 +72,23 @@ record MembershipPlanner(PlanContext context) {
         return context.view().voters().stream()
                 .filter(seen -> seen.host().filter(host -> host.spec().draining()).isPresent())
                 .min(removalOrder())
-                .map(seen ->
-                        replacing(seen, Optional.empty(), "its host was removed from the spec"));
+                .map(this::drain);
+    }
+
+    private Decision drain(MemberView target) {
+        var unhealthy = String.join(", ", context.unhealthyVoters());
+        if (target.healthy() && !unhealthy.isEmpty()) {
+            return context.waitFor(
+                    "waiting for %s to become healthy before moving %s"
+                            .formatted(unhealthy, target.member().label()),
+                    PlanContext.TIMEOUT,
+                    new Refuse(
+                            ErrorCode.VOTERS_DOWN,
+                            "cannot move %s while voters are unhealthy: %s"
+                                    .formatted(target.member().label(), unhealthy),
+                            remedyForVotersDown()));
+        }
+        return replacing(target, Optional.empty(), "its host was removed from the spec");
     }
 
     private static String zoneOf(MemberView seen) {

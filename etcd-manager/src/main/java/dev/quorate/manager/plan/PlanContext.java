@@ -215,7 +215,7 @@ record PlanContext(
     }
 
     /// Selects a free host for a new member, preferring the zone with the fewest voters and then
-    /// the order in the spec.
+    /// the order in the spec. A host on which members keep failing to join comes last.
     Optional<HostView> vacantHost() {
         return vacantHost("");
     }
@@ -226,11 +226,16 @@ record PlanContext(
         return view.hosts().stream()
                 .filter(this::free)
                 .min(
-                        Comparator.comparingLong(host ->
-                                votersIn(host.spec().zone())
-                                        - (!vacated.isEmpty() && vacated.equals(host.spec().zone())
-                                                ? 1
-                                                : 0)));
+                        Comparator.comparing((HostView host) ->
+                                        operation.joins().getOrDefault(host.name(), 0)
+                                                >= MembershipPlanner.JOINS_MAX)
+                                .thenComparingLong(host ->
+                                        votersIn(host.spec().zone())
+                                                - (!vacated.isEmpty()
+                                                                && vacated.equals(
+                                                                        host.spec().zone())
+                                                        ? 1
+                                                        : 0)));
     }
 
     /// Returns whether a new member can use the host. etcd rejects the peer URL of an existing

@@ -69,7 +69,8 @@ public final class Planner {
                     PlanResult.only(
                             BootstrapPlanner.restore(
                                     context, restore.incarnation(), restore.placements()));
-            case Destroy _ -> PlanResult.only(new TeardownPlanner(context).decide());
+            case Destroy(var skipped) ->
+                    PlanResult.only(new TeardownPlanner(context).decide(skipped));
             case Reconcile _, Replace _, Remove _, Promote _, MoveLeader _ ->
                     PlanResult.only(new ReconcilePlanner(context).decide());
             case Start start -> PlanResult.only(new ProcessPlanner(context).start(start.hosts()));

@@ -67,7 +67,8 @@ record QuorumLossDiagnosis(PlanContext context) {
                 ErrorCode.QUORUM_UNCONFIRMED,
                 "cannot confirm quorum: members on %s may be running but do not serve linearizable reads; no action is taken, because the cause may be a network partition or a frozen process"
                         .formatted(String.join(", ", silent)),
-                (context.view().hosts().stream().allMatch(HostView::reachable)
+                (context.view().hosts().stream()
+                                        .allMatch(host -> host.reachable() || host.spec().local())
                                 ? "quorate cluster status -c %1$s\n"
                                         + "quorate member logs MEMBER -c %1$s"
                                 : "quorate host check -c %s")

@@ -9,12 +9,15 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
 
+import java.util.List;
+
 /// Destroys a cluster by stopping its members and then quarantining their data. It gives up quorum
 /// on purpose, so the command asks for the cluster's name as confirmation.
 record TeardownPlanner(PlanContext context) {
-    Decision decide() {
+    /// @param mayBeUnreachable the hosts to skip if they cannot be inspected
+    Decision decide(List<String> mayBeUnreachable) {
         for (var host : context.view().hosts()) {
-            if (!host.reachable() && !host.spec().draining()) {
+            if (!host.reachable() && !mayBeUnreachable.contains(host.name())) {
                 var refuse =
                         context.inspectionFailed(
                                 host, "cannot confirm that no member is running on host %s");

@@ -17,6 +17,7 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
+import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
@@ -43,6 +44,37 @@ import java.util.Optional;
 /// Tests that voters are replaced, removed and added in an order that preserves quorum.
 class MembershipPlannerTest {
     private static final Intent RECONCILE = new Intent.Reconcile();
+
+    @Test
+    void doesNotMoveAHealthyVoterWhileAnotherIsDown() {
+        var shape = Shape.of(UNKNOWN, HEALTHY, HEALTHY, HEALTHY, HEALTHY).with(1);
+        var seen = shape.view();
+        var hosts = new ArrayList<>(seen.hosts());
+        var last = hosts.get(4);
+        hosts.set(
+                4,
+                new HostView(
+                        last.spec().asDraining(),
+                        true,
+                        last.identity(),
+                        last.runningSince(),
+                        last.data(),
+                        last.exitCause(),
+                        last.probe()));
+        var view = new ClusterView(Shape.NOW, seen.membership(), hosts);
+        var spec = shape.spec(5).withHosts(hosts.stream().map(HostView::spec).toList());
+
+        assertThat(
+                        new Planner()
+                                .decide(
+                                        spec,
+                                        view,
+                                        shape.history(RECONCILE),
+                                        Shape.NOW.plusSeconds(3600)))
+                .isInstanceOfSatisfying(
+                        Decision.Refuse.class,
+                        refuse -> assertThat(refuse.problem()).startsWith("cannot move c-5"));
+    }
 
     private static Intent replace(int id) {
         return new Intent.Replace(new MemberId(id), Optional.empty());

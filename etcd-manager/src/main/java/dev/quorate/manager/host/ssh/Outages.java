@@ -15,7 +15,14 @@ final class Outages implements AutoCloseable {
     private static final Duration RETRY_DELAY = Duration.ofMillis(500);
     private static final Duration UNUSED_MAX = Duration.ofMinutes(1);
 
+    /// Repeated failed logins get this machine banned. By default, fail2ban allows five in ten
+    /// minutes.
+    private static final Duration LOGIN_RETRY_DELAY = Duration.ofMinutes(3);
+
     private final Map<HostSpec, Outage> outages = new ConcurrentHashMap<>();
+    private final Map<HostSpec, Rejection> rejections = new ConcurrentHashMap<>();
+
+    private record Rejection(SshException error, long atNanos) {}
 
     /// A call that shows whether the host answers again.
     interface Attempt {
@@ -27,6 +34,11 @@ final class Outages implements AutoCloseable {
     ///
     /// @throws IOException the last error, if the host has not answered since
     void requireNone(HostSpec host, Duration deadline) throws IOException {
+        var rejection = rejections.get(host);
+        if (rejection != null
+                && System.nanoTime() - rejection.atNanos() < LOGIN_RETRY_DELAY.toNanos()) {
+            throw rejection.error();
+        }
         var outage = outages.get(host);
         if (outage != null && (outage.confirmed || deadline.compareTo(outage.missed) <= 0)) {
             outage.askedAt = System.nanoTime();
@@ -34,9 +46,11 @@ final class Outages implements AutoCloseable {
         }
     }
 
-    /// Records a failure, if it is one that takes time.
+    /// Records a failure, if it takes time or must not be repeated soon.
     void report(HostSpec host, IOException error, Duration deadline, Attempt attempt) {
-        if (isSlow(error)) {
+        if (error instanceof SshException failed && failed.isRejection()) {
+            rejections.put(host, new Rejection(failed, System.nanoTime()));
+        } else if (isSlow(error)) {
             var outage = new Outage(host, error, deadline, attempt);
             var known = outages.putIfAbsent(host, outage);
             if (known == null) {

@@ -6,6 +6,7 @@ import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityFormat;
+import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.WalReader;
 import dev.quorate.manager.spec.HostSpec;
@@ -58,7 +59,10 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
                 HostFacts.Data.valueOf(value("data")),
                 free,
                 log.subList(Math.max(0, log.size() - HostFacts.LOG_LINES), log.size()),
-                FailureClassifier.classify(log),
+                record instanceof MemberRecord.Present(var started)
+                                && started.state() == IdentityRecord.State.STARTED
+                        ? FailureClassifier.classifyFirstStart(log)
+                        : FailureClassifier.classify(log),
                 OptionalLong.empty(),
                 WalReader.writer(bytes("wal")),
                 record instanceof MemberRecord.Present(var identity)

@@ -20,6 +20,12 @@ public final class SshException extends IOException {
         return error.code() == ErrorCode.SSH_TIMEOUT || error.code() == ErrorCode.SSH_LOGIN_TIMEOUT;
     }
 
+    /// Returns whether the login or sudo was denied.
+    boolean isRejection() {
+        return error.code() == ErrorCode.SSH_LOGIN_FAILED
+                || error.code() == ErrorCode.SSH_SUDO_FAILED;
+    }
+
     /// Returns the error that a command shows.
     public OperatorException error() {
         return error;

@@ -34,6 +34,11 @@ record SshFailures(SshTarget target, String host, String specOption) {
     private static final Pattern RECORDED = Pattern.compile("Offending \\S+ key in (.*):(\\d+)");
     private static final Pattern KEY = Pattern.compile("\\s(AAAA[A-Za-z0-9+/]+=*)");
 
+    private static final Pattern FORWARD_ANSWERED =
+            Pattern.compile(
+                    "Remote protocol version|open failed: (?!connect failed: (No route to"
+                            + " host|Connection timed out))");
+
     /// The machine has answered, or a jump host is involved, whose failure says nothing about the
     /// machine.
     private static final Pattern NOT_SILENT =
@@ -62,6 +67,9 @@ record SshFailures(SshTarget target, String host, String specOption) {
                             + " true  # must work without a prompt; check ssh.user and"
                             + " ssh.identityFile in the spec");
         }
+        if (isSilentBehindJumpHost(log)) {
+            return silent();
+        }
         var connect = CONNECT.matcher(log);
         if (connect.find()) {
             reason = connect.group(1).strip().toLowerCase(Locale.ROOT);
@@ -80,6 +88,9 @@ record SshFailures(SshTarget target, String host, String specOption) {
 
     /// @param log the standard error of an ssh that had not started the script at the deadline
     IOException notStartedInTime(String log) {
+        if (isSilentBehindJumpHost(log)) {
+            return silent();
+        }
         var shared = log.contains("Trying existing master") && !log.contains("ontrol socket ");
         var waiting = shared || log.contains("Connecting to ");
         return !waiting || NOT_SILENT.matcher(log).find()
@@ -88,6 +99,13 @@ record SshFailures(SshTarget target, String host, String specOption) {
                         ErrorCode.SSH_LOGIN_TIMEOUT,
                         "the login did not finish in time")
                 : silent();
+    }
+
+    /// Returns whether a working jump host was asked to connect to the machine and has had no
+    /// answer.
+    private static boolean isSilentBehindJumpHost(String log) {
+        var asked = log.lastIndexOf("channel_connect_stdio_fwd: ");
+        return asked >= 0 && !FORWARD_ANSWERED.matcher(log.substring(asked)).find();
     }
 
     SshException timedOut() {

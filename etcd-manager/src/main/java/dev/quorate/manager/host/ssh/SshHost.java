@@ -39,6 +39,7 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /// Runs one cluster's members as systemd units on servers. Each operation calls a function of
@@ -62,6 +63,12 @@ public final class SshHost implements Hosts {
     private final Outages outages;
     private final Optional<Fence> fence;
 
+    /// The highest epoch that any inspection has found.
+    private final AtomicLong reported;
+
+    /// The value of [#reported] at the first change under this lock, or -1 before that.
+    private final AtomicLong inherited = new AtomicLong(-1);
+
     /// The cluster whose members run on the servers.
     ///
     /// @param certificates returns a member's certificates in the state directory
@@ -73,10 +80,11 @@ public final class SshHost implements Hosts {
             InstantSource clock) {}
 
     public SshHost(Owner owner) {
-        this(owner, new Outages(), Optional.empty());
+        this(owner, new Outages(), new AtomicLong(), Optional.empty());
     }
 
-    private SshHost(Owner owner, Outages outages, Optional<Fence> fence) {
+    private SshHost(Owner owner, Outages outages, AtomicLong reported, Optional<Fence> fence) {
+        this.reported = reported;
         this.owner = owner;
         this.layout = new ServerLayout(owner.cluster());
         this.outages = outages;
@@ -85,7 +93,7 @@ public final class SshHost implements Hosts {
 
     @Override
     public SshHost fenced(Fence lock) {
-        return new SshHost(owner, outages, Optional.of(lock));
+        return new SshHost(owner, outages, reported, Optional.of(lock));
     }
 
     @Override
@@ -112,7 +120,9 @@ public final class SshHost implements Hosts {
 
     private HostFacts facts(ServerFacts found) throws SshException {
         try {
-            return found.facts(owner.clock().instant());
+            var facts = found.facts(owner.clock().instant());
+            facts.unit().ifPresent(unit -> reported.accumulateAndGet(unit.epoch(), Math::max));
+            return facts;
         } catch (IllegalArgumentException malformed) {
             throw unreadable(found.host(), "unexpected output: " + malformed.getMessage());
         }
@@ -344,12 +354,14 @@ public final class SshHost implements Hosts {
                 runFenced(host, List.of(call), files, CHANGE_MAX.plus(files.transferTime())));
     }
 
-    /// If the host has seen a higher epoch, either this process has lost the lock, or the state
-    /// directory was restored from a copy and the epoch must continue above the host's.
+    /// An epoch that a host had before this lock's first change comes from an earlier copy of the
+    /// state directory, and the lock continues above it. A later one means that another manager has
+    /// taken over.
     private Result runFenced(
             HostSpec host, List<String> call, SshConnection.Payload payload, Duration deadline)
             throws IOException {
         var stale = ErrorCode.LOCK_LOST + " ";
+        inherited.compareAndSet(-1, reported.get());
         while (true) {
             var result =
                     run(
@@ -362,8 +374,16 @@ public final class SshHost implements Hosts {
             if (result.exitCode() != REFUSED || !result.out().startsWith(stale)) {
                 return result;
             }
-            fence.orElseThrow()
-                    .raiseAbove(Long.parseLong(result.out().substring(stale.length()).strip()));
+            if (Long.parseLong(result.out().substring(stale.length()).strip()) > inherited.get()) {
+                throw new OperatorException(
+                        Failure.BUSY,
+                        ErrorCode.LOCK_LOST,
+                        "host %s rejected a change because another manager has taken over cluster \"%s\""
+                                .formatted(host.name(), owner.cluster()),
+                        "The change was not made.",
+                        "quorate cluster status -c " + owner.cluster());
+            }
+            fence.orElseThrow().raiseAbove(inherited.get());
         }
     }
 

@@ -87,8 +87,18 @@ public sealed interface Intent {
     record MoveLeader(MemberId from, Optional<MemberId> to) implements Intent {}
 
     /// Stops all members and quarantines their data.
+    ///
+    /// @param skipped the hosts that may stay unreachable
     @JsonTypeName("Destroy")
-    record Destroy() implements Intent {}
+    record Destroy(List<String> skipped) implements Intent {
+        public Destroy {
+            skipped = List.copyOf(skipped);
+        }
+
+        public Destroy() {
+            this(List.of());
+        }
+    }
 
     /// Returns the initial members of a new cluster, or an empty list if the cluster already
     /// exists.

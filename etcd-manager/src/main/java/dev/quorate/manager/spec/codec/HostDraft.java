@@ -35,7 +35,12 @@ record HostDraft(
     private static final Pattern ZONE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
     /// @param ssh the cluster's SSH settings
-    static HostDraft read(Section host, HostDefaults defaults, SshTarget ssh, String cluster) {
+    static HostDraft read(
+            Section host,
+            HostDefaults common,
+            SshTarget ssh,
+            String cluster,
+            Optional<LocalDefaults> chooser) {
         var name = host.require("name", SpecDecoder::label, NAME_REMEDY);
         var local =
                 host.optional("local", Scalar::asBoolean, "use true or false")
@@ -43,6 +48,17 @@ record HostDraft(
         if (local && host.has("ssh")) {
             host.refuse("ssh", "has no effect on a local host", "remove ssh or local");
         }
+        var defaults =
+                local && chooser.isPresent()
+                        ? common.completed(
+                                host,
+                                () ->
+                                        chooser.get()
+                                                .of(
+                                                        cluster,
+                                                        name.map(DnsLabel::text)
+                                                                .orElse("line-" + host.line())))
+                        : common;
         var address =
                 local
                         ? address(host)

@@ -23,9 +23,16 @@ final class HostsDecoder {
     private final HostDefaults defaults;
     private final Optional<Path> store;
     private final String cluster;
+    private final Optional<LocalDefaults> local;
 
     /// @param store the backup store, if it is a directory
-    HostsDecoder(Section spec, HostDefaults defaults, Optional<Path> store, String cluster) {
+    HostsDecoder(
+            Section spec,
+            HostDefaults defaults,
+            Optional<Path> store,
+            String cluster,
+            Optional<LocalDefaults> local) {
+        this.local = local;
         this.cluster = cluster;
         this.spec = spec;
         this.defaults = defaults;
@@ -49,7 +56,7 @@ final class HostsDecoder {
         var ssh = SshDecoder.target(spec.section("ssh", SectionSchema.SSH), SshTarget.of(""));
         var hosts =
                 sections.stream()
-                        .map(host -> HostDraft.read(host, defaults, ssh, cluster))
+                        .map(host -> HostDraft.read(host, defaults, ssh, cluster, local))
                         .toList();
         for (var i = 0; i < hosts.size(); i++) {
             checkAlone(hosts.get(i));

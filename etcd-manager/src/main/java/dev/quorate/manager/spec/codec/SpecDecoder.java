@@ -54,6 +54,7 @@ public final class SpecDecoder {
     private final SpecOrigin origin;
     private final Optional<FlagNames> knownFlags;
     private final Optional<ClusterSpec> current;
+    private final Optional<LocalDefaults> local;
 
     /// @param knownFlags the flags that etcd supports; empty to skip that check
     /// @param current the cluster's current spec; empty for a new cluster
@@ -62,7 +63,9 @@ public final class SpecDecoder {
             Path defaultStore,
             SpecOrigin origin,
             Optional<FlagNames> knownFlags,
-            Optional<ClusterSpec> current) {
+            Optional<ClusterSpec> current,
+            Optional<LocalDefaults> local) {
+        this.local = local;
         this.problems = problems;
         this.defaultStore = defaultStore;
         this.origin = origin;
@@ -162,7 +165,8 @@ public final class SpecDecoder {
                                 section,
                                 etcd.defaults(),
                                 storeDirectory(backup),
-                                name.map(DnsLabel::text).orElse("cluster"))
+                                name.map(DnsLabel::text).orElse("cluster"),
+                                local)
                         .hosts();
         if (origin == SpecOrigin.USER) {
             hosts.ifPresent(drafts -> drafts.forEach(HostDraft::rejectDnsName));

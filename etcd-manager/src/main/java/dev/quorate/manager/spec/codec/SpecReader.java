@@ -27,15 +27,20 @@ public final class SpecReader {
     private final Path defaultStore;
     private final Optional<FlagNames> knownFlags;
     private final Optional<ClusterSpec> current;
+    private final Optional<LocalDefaults> local;
 
     /// @param defaultStore the backup store for specs that set none; no data directory may overlap
     ///   it
     public SpecReader(Path defaultStore) {
-        this(defaultStore, Optional.empty(), Optional.empty());
+        this(defaultStore, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     private SpecReader(
-            Path defaultStore, Optional<FlagNames> knownFlags, Optional<ClusterSpec> current) {
+            Path defaultStore,
+            Optional<FlagNames> knownFlags,
+            Optional<ClusterSpec> current,
+            Optional<LocalDefaults> local) {
+        this.local = local;
         this.defaultStore = defaultStore;
         this.knownFlags = knownFlags;
         this.current = current;
@@ -45,7 +50,12 @@ public final class SpecReader {
     ///
     /// @param flags the flags of the etcd version in the spec
     public SpecReader withKnownFlags(FlagNames flags) {
-        return new SpecReader(defaultStore, Optional.of(flags), current);
+        return new SpecReader(defaultStore, Optional.of(flags), current, local);
+    }
+
+    /// Returns a reader that completes local hosts without ports or a data directory.
+    public SpecReader withLocalDefaults(LocalDefaults defaults) {
+        return new SpecReader(defaultStore, knownFlags, current, Optional.of(defaults));
     }
 
     /// Returns a reader that also rejects shrinking a running cluster by more than one step, such
@@ -53,7 +63,7 @@ public final class SpecReader {
     ///
     /// @param now the cluster's current spec
     public SpecReader withCurrentSpec(ClusterSpec now) {
-        return new SpecReader(defaultStore, knownFlags, Optional.of(now));
+        return new SpecReader(defaultStore, knownFlags, Optional.of(now), local);
     }
 
     /// Reads a spec that a user wrote.
@@ -111,7 +121,8 @@ public final class SpecReader {
             refuseRoot(problems, "contains no spec");
         }
         return mapping.flatMap(node ->
-                new SpecDecoder(problems, defaultStore, origin, knownFlags, current).decode(node));
+                new SpecDecoder(problems, defaultStore, origin, knownFlags, current, local)
+                        .decode(node));
     }
 
     private static Optional<Mapping> mapping(YamlNode root, ProblemCollector problems) {

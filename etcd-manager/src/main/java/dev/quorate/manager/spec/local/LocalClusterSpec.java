@@ -102,6 +102,13 @@ public final class LocalClusterSpec {
         return spec.withHosts(hosts);
     }
 
+    /// Returns a host with free ports and a data directory that is named after it.
+    public HostSpec host(String name, Path dataRoot) throws IOException {
+        var pair = ports.choose(1, claimed).getFirst();
+        return new HostSpec(
+                name, ADDRESS, "", true, pair.client(), pair.peer(), dataDir(dataRoot, name));
+    }
+
     private List<HostSpec> hosts(int first, int count, Path dataRoot, Set<Integer> taken)
             throws IOException {
         var pairs = ports.choose(count, taken);

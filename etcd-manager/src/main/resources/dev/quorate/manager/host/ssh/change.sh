@@ -238,7 +238,7 @@ quarantine() {
         systemctl reset-failed "$unit" 2>/dev/null || true
     fi
     has_data=
-    case $(stat -c %F "$data/member" 2>&1) in *'No such file or directory') ;; *) has_data=yes ;; esac
+    case $(stat -c %F "$data/member" 2>&1) in *'No such file or directory'*) ;; *) has_data=yes ;; esac
     [ -n "$has_data" ] || [ -e "$record" ] || return 0
     target=
     for old in "$data"/quarantine-[0-9]*Z-*; do

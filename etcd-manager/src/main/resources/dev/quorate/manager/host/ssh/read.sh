@@ -19,7 +19,7 @@ inspect() {
 
     # A failed disk must not look like a missing file.
     case $(stat -c %F "$record" 2>&1) in
-        *'No such file or directory') ;;
+        *'No such file or directory'*) ;;
         *) content=$(head -c 5000 "$record" && echo .) && printf %s "${content%.}" | encoded record || exit 1 ;;
     esac
     case $(stat -L -c %F "$data/member" 2>&1) in
@@ -33,7 +33,7 @@ inspect() {
                 found=UNREADABLE
             fi
             ;;
-        *'No such file or directory') [ -L "$data/member" ] || { [ -L "$data" ] && [ ! -e "$data" ]; } && found=UNREADABLE || found=NONE ;;
+        *'No such file or directory'*) [ -L "$data/member" ] || { [ -L "$data" ] && [ ! -e "$data" ]; } && found=UNREADABLE || found=NONE ;;
         *) found=UNREADABLE ;;
     esac
     echo "data=$found"

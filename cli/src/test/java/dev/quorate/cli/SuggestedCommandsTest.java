@@ -1,0 +1,167 @@
+package dev.quorate.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import picocli.CommandLine;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.TypeConversionException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/// Parses every `quorate` command that a message in the main code suggests.
+class SuggestedCommandsTest {
+    /// Stands for a value that is filled in at run time.
+    private static final String VALUE = "VALUE";
+
+    private static final String LITERAL = "\"(?:[^\"\\\\\\n]|\\\\.)*+\"";
+
+    /// A literal, and the `+` that appends an expression to it.
+    private static final Pattern STRING =
+            Pattern.compile("(?s)\"\"\".*?\"\"\"|'\\\\?.'|//[^\\n]*|" + LITERAL + "(\\s*\\+)?");
+
+    /// A command starts a line, or follows a backtick or a colon.
+    private static final Pattern COMMAND =
+            Pattern.compile("(?m)(?:^ *|`|: |sudo )quorate ([a-z][^`#\\n;|>)&]*)");
+
+    /// Texts that start with the program's name but are not commands.
+    private static final Pattern OTHER =
+            Pattern.compile("log start|chain key|sample$|start guard|%|restore run$");
+
+    /// The commands in which one value stands for several arguments.
+    private static final Map<String, String> EXPANSIONS =
+            Map.of(
+                    "host trust %s",
+                    "host trust -c %s",
+                    "host trust %s%s",
+                    "host trust -f %s --replace %s",
+                    "restore %s -c %s %s --as %s %s",
+                    "restore %s -c %s --latest --as %s -f %s");
+
+    @TempDir Path directory;
+
+    @Test
+    void everySuggestedCommandParses() throws IOException {
+        var commands = new TreeSet<String>();
+        for (var module : List.of("certs", "etcd-manager", "backup", "restore", "cli")) {
+            try (var files = Files.walk(Path.of("..", module, "src/main/java"))) {
+                for (var file : files.filter(Files::isRegularFile).toList()) {
+                    commands.addAll(commandsIn(Files.readString(file)));
+                }
+            }
+        }
+
+        assertThat(commands).hasSizeGreaterThan(200).contains("host check -c %s");
+        assertThat(
+                        commands.stream()
+                                .flatMap(command ->
+                                        problem(command)
+                                                .map(found -> command + ": " + found)
+                                                .stream()))
+                .isEmpty();
+    }
+
+    @Test
+    void findsWrongVerbsWrongOptionsAndMissingArguments() {
+        var source =
+                "f(\"quorate member aside list\\nquorate backup now\" + \" --force -c \" + name,"
+                        + " \"run `quorate cluster scale -c %s`\")";
+
+        assertThat(commandsIn(source)).hasSize(3).allMatch(command -> problem(command).isPresent());
+    }
+
+    private static List<String> commandsIn(String source) {
+        var commands = new ArrayList<String>();
+        var strings = STRING.matcher(source.replaceAll("\"\\s*\\+\\s*\"(?!\"\")", ""));
+        while (strings.find()) {
+            var literal = strings.group();
+            if (literal.startsWith("\"")) {
+                var text =
+                        literal.replaceAll("^\"+|(?<!\\\\)\"+(\\s*\\+)?$", "")
+                                        .replace("\\\n", "")
+                                        .replace("\\n", "\n")
+                                        .replace("\\\"", "\"")
+                                + (strings.group(1) == null ? "" : "%s");
+                COMMAND.matcher(text)
+                        .results()
+                        .map(match -> match.group(1).strip())
+                        .filter(command -> !OTHER.matcher(command).lookingAt())
+                        .forEach(commands::add);
+            }
+        }
+        return commands;
+    }
+
+    private Optional<String> problem(String command) {
+        // A value that is attached to the end of a word adds optional arguments.
+        var line =
+                EXPANSIONS
+                        .getOrDefault(command, command)
+                        .replaceAll("(?<=[\\w%$]s|[a-z]{2})(%(\\d\\$)?s)+(?= |$)", "")
+                        .replaceAll("%(\\d\\$)?d", "3")
+                        .replaceAll("%(\\d\\$)?s", VALUE)
+                        .replace("%%", "%");
+        return problem(
+                Pattern.compile("'[^']*'|\"[^\"]*\"|\\S+")
+                        .matcher(line)
+                        .results()
+                        .map(word -> word.group())
+                        .toList());
+    }
+
+    /// If a verb or an option's name is filled in at run time, one of the possible names must
+    /// parse.
+    private Optional<String> problem(List<String> words) {
+        var arguments = words.toArray(String[]::new);
+        var root = Main.commandLine(new Shell(directory).environment(), arguments);
+        var command = root;
+        for (var i = 0; i < words.size(); i++) {
+            var names =
+                    words.get(i).equals(VALUE)
+                            ? List.copyOf(command.getSubcommands().keySet())
+                            : words.get(i).equals("--" + VALUE)
+                                    ? command.getCommandSpec().options().stream()
+                                            .map(option -> option.longestName())
+                                            .toList()
+                                    : List.<String>of();
+            if (!names.isEmpty()) {
+                for (var name : names) {
+                    var filled = new ArrayList<>(words);
+                    filled.set(i, name);
+                    if (problem(filled).isEmpty()) {
+                        return Optional.empty();
+                    }
+                }
+                return Optional.of("no name fits");
+            }
+            command = command.getSubcommands().getOrDefault(words.get(i), command);
+        }
+        return parse(root, command, arguments);
+    }
+
+    private static Optional<String> parse(
+            CommandLine root, CommandLine command, String[] arguments) {
+        command.getCommandSpec().parser().collectErrors(true);
+        try {
+            var parsed = root.parseArgs(arguments).asCommandLineList().getLast().getParseResult();
+            return parsed.errors().stream()
+                    .filter(error ->
+                            !(error.getCause() instanceof TypeConversionException
+                                    && String.valueOf(error.getMessage()).contains(VALUE)))
+                    .map(Exception::toString)
+                    .findFirst();
+        } catch (ParameterException rejected) {
+            return Optional.of(rejected.toString());
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.quorate.tests.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+
+/// Tests a cluster that is created from the shortest spec, and changes to that spec.
+class SpecFileIT {
+    @RegisterExtension static final Quorate QUORATE = Quorate.forTheClass();
+
+    private static final String KEY =
+            "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj";
+    private static final String PLAIN =
+            """
+            apiVersion: quorate.dev/v1
+            kind: EtcdCluster
+            metadata: {name: short}
+            spec:
+              members: 3
+              hosts:
+                - {name: a, local: true}
+                - {name: b, local: true}
+                - {name: c, local: true}
+            """;
+    private static final String ENCRYPTED =
+            PLAIN + "  backup: {encryption: {recipients: [%s]}}\n".formatted(KEY);
+
+    private static ManagedCluster cluster;
+
+    @BeforeAll
+    static void create() throws IOException {
+        QUORATE.succeed("cluster", "create", "-f", file(ENCRYPTED));
+        cluster = QUORATE.cluster("short", "3.6.16");
+    }
+
+    @AfterAll
+    static void remove() throws IOException {
+        cluster.remove();
+    }
+
+    private static String file(String spec) throws IOException {
+        return Files.writeString(Files.createTempFile(QUORATE.home(), "spec", ".yaml"), spec)
+                .toString();
+    }
+
+    @Test
+    void localHostsKeepTheirChosenPortsAndDirectories() throws IOException {
+        var same = QUORATE.succeed("cluster", "plan", "-f", file(ENCRYPTED));
+        var larger =
+                QUORATE.succeed(
+                        "cluster",
+                        "plan",
+                        "-f",
+                        file(
+                                ENCRYPTED.replace(
+                                        "  backup", "    - {name: d, local: true}\n  backup")),
+                        "-o",
+                        "json");
+
+        assertThat(cluster.endpoints()).hasSize(3);
+        assertThat(same.out()).startsWith("Nothing to do");
+        assertThat(larger.json().path("changes").findValuesAsString("field"))
+                .containsExactly("hosts[d]");
+    }
+
+    @Test
+    void removingEncryptionIsShownAndNeedsTheClusterName() throws IOException {
+        var stored = cluster.directory().resolve("cluster.yaml");
+        var plain = file(PLAIN);
+
+        var plan = QUORATE.succeed("cluster", "plan", "-f", plain);
+        assertThat(plan.err())
+                .contains("- backup.encryption.recipients: " + KEY + "  (weakens protection)");
+        assertThat(plan.out()).contains("Would update 1 field of the spec");
+
+        QUORATE.run("cluster", "apply", "-c", "short", "-f", plain, "--yes")
+                .expectRefusal(7, "--confirm short");
+        assertThat(stored).content().contains(KEY);
+
+        QUORATE.succeed("cluster", "apply", "-c", "short", "-f", plain, "--confirm", "short");
+        assertThat(stored).content().doesNotContain(KEY);
+
+        QUORATE.succeed("cluster", "apply", "-c", "short", "-f", file(ENCRYPTED), "--yes");
+        assertThat(stored).content().contains(KEY);
+    }
+
+    @Test
+    void etcdctlTalksOnlyToTheGivenMember() throws Exception {
+        var url = "https://" + cluster.endpoints().get(1);
+
+        var separate =
+                QUORATE.succeedInSubprocess(
+                        "etcdctl", "--", "--endpoints", url, "endpoint", "status");
+        var joined =
+                QUORATE.succeedInSubprocess(
+                        "etcdctl", "--", "endpoint", "status", "--endpoints=" + url);
+
+        assertThat(separate.out().lines()).singleElement().asString().startsWith(url);
+        assertThat(joined.out().lines()).singleElement().asString().startsWith(url);
+    }
+}
