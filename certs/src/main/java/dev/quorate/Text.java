@@ -121,6 +121,16 @@ public final class Text {
         return lines;
     }
 
+    /// Returns a host as it appears in a URL or before a port: an IPv6 address is in brackets.
+    public static String host(String address) {
+        return address.contains(":") ? "[" + address + "]" : address;
+    }
+
+    /// Returns `HOST:PORT`, for messages, URLs and gRPC targets.
+    public static String hostPort(String address, int port) {
+        return host(address) + ":" + port;
+    }
+
     /// Replaces control and bidirectional characters, which could manipulate a terminal, with `?`.
     public static String printable(String text) {
         return text.codePoints()

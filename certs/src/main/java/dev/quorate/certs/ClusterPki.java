@@ -90,6 +90,13 @@ public final class ClusterPki {
         return open(directory);
     }
 
+    /// Stores an existing signing key, unless the directory already has one.
+    public static void importSigner(Path directory, SigningKey key) throws IOException {
+        if (!Files.exists(signerFile(directory))) {
+            key.save(signerFile(directory));
+        }
+    }
+
     /// Checks that [#createFrom] can use the CAs.
     ///
     /// @throws OperatorException if they are unusable

@@ -1,5 +1,7 @@
 package dev.quorate.certs;
 
+import dev.quorate.Text;
+
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -66,13 +68,14 @@ public final class HandshakeProbe {
                         () -> new HandshakeAttempt(keys, trusted, version).run(socket, host, port));
         // Use a separate thread, because the JDK has no timeout for name resolution or for a
         // handshake that trickles in. Closing the socket aborts the handshake.
-        Thread.ofVirtual().name("handshake-" + host + ":" + port).start(attempt);
+        Thread.ofVirtual().name("handshake-" + Text.hostPort(host, port)).start(attempt);
         try {
             return attempt.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             return new HandshakeResult.TimedOut(Duration.ZERO);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("TLS probe of %s:%d failed".formatted(host, port), e);
+            throw new IllegalStateException(
+                    "TLS probe of %s failed".formatted(Text.hostPort(host, port)), e);
         } finally {
             close(socket);
         }

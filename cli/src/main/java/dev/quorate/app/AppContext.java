@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.plan.RestoreSuggestion;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
@@ -149,8 +150,8 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
                     ErrorCode.CLUSTER_DESTROYED,
                     "cluster %s was destroyed".formatted(cluster.name()),
                     "Its backups and quarantined data were not changed.",
-                    "quorate restore run -c %1$s --latest --as NAME --local 3  # restores it as a new cluster\nquorate member quarantine list -c %1$s  # lists its quarantined data"
-                            .formatted(cluster.name()));
+                    "%s  # plans a restore as a new cluster\nquorate member quarantine list -c %s  # lists its quarantined data"
+                            .formatted(RestoreSuggestion.latest(cluster.spec()), cluster.name()));
         }
     }
 }

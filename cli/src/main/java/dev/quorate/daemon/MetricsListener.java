@@ -3,6 +3,7 @@ package dev.quorate.daemon;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.daemon.ListenAddress.At;
 import dev.quorate.daemon.ListenAddress.Off;
 import dev.quorate.daemon.metrics.Metrics;
@@ -119,8 +120,7 @@ final class MetricsListener implements AutoCloseable {
     }
 
     private static String text(InetSocketAddress address) {
-        var host = address.getAddress().getHostAddress();
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
+        return Text.hostPort(address.getAddress().getHostAddress(), address.getPort());
     }
 
     @Override

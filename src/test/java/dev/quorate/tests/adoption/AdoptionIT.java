@@ -167,7 +167,10 @@ class AdoptionIT {
                     "QUORATE_HOME=%s %s"
                             .formatted(
                                     directory.resolve("empty"),
-                                    run.json().path("restoreCommand").asString()));
+                                    run.json()
+                                            .path("restoreCommand")
+                                            .asString()
+                                            .replace(" FILE ", " identity.txt ")));
             assertThat(directory.resolve("prod.db")).isNotEmptyFile();
         }
     }

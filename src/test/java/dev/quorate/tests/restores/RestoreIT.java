@@ -354,7 +354,7 @@ class RestoreIT {
                         "--etcd-version",
                         "3.4.23")
                 .expectRefusal(6, "3.4.23");
-        owner.run("restore", "plan", "-c", "dev", "--store", store, "--latest").expect(2);
+        owner.run("restore", "run", "-c", "dev", "--store", store, "--latest").expect(2);
     }
 
     @Test

@@ -220,12 +220,14 @@ class ClientsIT {
         fleet.host(2).succeed("systemctl stop " + Fleet.unit(cluster.name()));
         assertThat(quorate.run("cluster", "endpoints", "prod").expect(3).out().lines()).hasSize(3);
 
+        assertThat(quorate.succeed("restore", "plan", "-c", "prod", "--latest").err())
+                .contains("next:  quorate restore run -c prod --latest --as prod-new -f SPEC  # ");
         var runbook = quorate.succeed("dr", "runbook", "-c", "prod").out();
         assertThat(runbook)
                 .contains(
                         "sudo systemctl start quorate-etcd-prod",
                         "--as prod-new -f prod-new.yaml --yes")
-                .doesNotContain("New connections fail", "prod-new --local");
+                .doesNotContain("New connections fail", "--local");
         var spec = Fleet.file(quorate, runbook.split("<<'EOF'\n")[1].split("\nEOF\n")[0]);
         quorate.succeed(
                 "restore",

@@ -41,7 +41,6 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -313,7 +312,7 @@ public final class BackupRepository {
         if (level != VerificationLevel.STRUCTURE) {
             return manifest.encryption().isPresent()
                     ? reader.compareStored(listener)
-                    : reader.copy(OutputStream.nullOutputStream(), listener);
+                    : reader.compareDecoded(listener);
         }
         scratch.requireSpace(manifest.raw().bytes());
         var file = scratch.newFile();

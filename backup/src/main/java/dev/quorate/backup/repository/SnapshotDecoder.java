@@ -75,14 +75,20 @@ final class SnapshotDecoder {
         }
     }
 
-    /// Decrypts and decompresses the stored object into a sink.
+    /// Checks the digests of the stored object and of its decoded content.
+    Optional<BackupCorruption> compareDecoded(TransferListener listener) throws IOException {
+        var raw = new DigestingOutput((_, _, _) -> {});
+        return copy(raw, listener).or(() -> rawMismatch(raw.digest()));
+    }
+
+    /// Decrypts and decompresses the stored object into a sink. The output is not hashed here,
+    /// because [#inspect] does that together with the check of etcd's trailer.
     ///
     /// @return the corruption found, in which case the caller must discard the output
     Optional<BackupCorruption> copy(OutputStream sink, TransferListener listener)
             throws IOException {
-        var raw = new DigestingOutput(sink::write);
         try (var stored = stored(listener)) {
-            var broken = decode(stored, raw);
+            var broken = decode(stored, sink);
             var actual = stored.drain();
             if (!actual.equals(manifest.stored())) {
                 return Optional.of(
@@ -91,8 +97,7 @@ final class SnapshotDecoder {
                                 difference(actual, manifest.stored())
                                         + broken.map("; "::concat).orElse("")));
             }
-            return broken.or(() -> rawMismatch(raw.digest()))
-                    .map(problem -> BackupCorruption.of(data, problem));
+            return broken.map(problem -> BackupCorruption.of(data, problem));
         } catch (NoSuchFileException gone) {
             return Optional.of(BackupCorruption.of(data, "object not found"));
         } catch (UnreadableException lost) {
@@ -100,10 +105,13 @@ final class SnapshotDecoder {
         }
     }
 
-    private Optional<String> rawMismatch(ContentDigest decoded) {
+    private Optional<BackupCorruption> rawMismatch(ContentDigest decoded) {
         return decoded.equals(manifest.raw())
                 ? Optional.empty()
-                : Optional.of("after decompression, " + difference(decoded, manifest.raw()));
+                : Optional.of(
+                        BackupCorruption.of(
+                                data,
+                                "after decompression, " + difference(decoded, manifest.raw())));
     }
 
     /// @return why decoding failed, if it did
@@ -151,12 +159,14 @@ final class SnapshotDecoder {
         return "data is truncated: %d of %d bytes".formatted(bytes, expected.bytes());
     }
 
-    /// Checks the structure of a decoded snapshot file and compares its statistics with the
-    /// manifest.
+    /// Checks the structure of a decoded snapshot file and compares its digest and statistics with
+    /// the manifest.
     Optional<BackupCorruption> inspect(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Intact(var report) -> compare(report);
+                case SnapshotVerdict.Intact(var report) ->
+                        rawMismatch(new ContentDigest(report.snapshotSha256(), report.fileBytes()))
+                                .or(() -> compare(report));
                 case SnapshotVerdict.Corrupt(var findings) -> {
                     var first = findings.getFirst();
                     yield Optional.of(

@@ -161,6 +161,20 @@ class TruncationTest {
         assertThat(borders).isGreaterThan(10);
     }
 
+    @Test
+    void reportsIntactSnapshotThatIsNotTheOneInTheManifest() throws Exception {
+        var manifest = publish(AgeRecipients.NONE);
+        var other = with(manifest, digest(new byte[snapshot.length]), manifest.stored());
+        for (var level :
+                new VerificationLevel[] {VerificationLevel.CHECKSUM, VerificationLevel.STRUCTURE}) {
+            assertThat(backups.inspect(other, level, scratch, TransferListener.none()))
+                    .get()
+                    .extracting(BackupCorruption::problem)
+                    .asString()
+                    .startsWith("after decompression, data is corrupt");
+        }
+    }
+
     private static ContentDigest digest(byte[] content) {
         var sha256 = Sha256.newDigest().digest(content);
         return new ContentDigest(HexFormat.of().formatHex(sha256), content.length);

@@ -95,6 +95,16 @@ class BackupRepositoryTest {
     }
 
     @Test
+    void fetchHashesTheDatabaseOnce() throws Exception {
+        var manifest = publish(NOON);
+        try (var hashed = new HashedBytes()) {
+            backups.fetch(manifest, directory.resolve("fetched.db"), TransferListener.none());
+            assertThat(hashed.count())
+                    .isEqualTo(manifest.stored().bytes() + manifest.raw().bytes());
+        }
+    }
+
+    @Test
     void failsWhenSnapshotFileChangesOnDisk() throws Exception {
         var file = GoldenBackup.unpack("3.6.16-history", directory);
         var draft = GoldenBackup.draft(file, NOON);

@@ -251,7 +251,7 @@ public record AdoptionService(AppContext app) {
             var arguments = new ArrayList<>(ClusterStore.arguments(scope.address()));
             arguments.addAll(List.of("--trust", signer));
             if (plan.summary().encrypted()) {
-                arguments.addAll(List.of("--identity", "identity.txt"));
+                arguments.addAll(List.of("--identity", "FILE"));
             }
             var restore =
                     "quorate restore run -c %1$s --latest --to-file %1$s.db%2$s --yes"

@@ -253,12 +253,13 @@ public record BackupScope(
                 listener);
     }
 
-    /// Returns the spec that was stored with the last backup, if it is trusted and valid.
-    public Optional<ClusterSpec> storedSpec() throws IOException {
-        var written =
-                trustedKey.isPresent()
-                        ? repository.spec(trustedKey.get())
-                        : Optional.<String>empty();
+    /// Returns the cluster's spec from the state directory, or else the one that was stored with
+    /// the last backup, if that is valid and signed by this key.
+    public Optional<ClusterSpec> spec(Optional<VerifyingKey> signer) throws IOException {
+        if (cluster.isPresent()) {
+            return Optional.of(cluster.get().spec());
+        }
+        var written = signer.isPresent() ? repository.spec(signer.get()) : Optional.<String>empty();
         return written.isPresent()
                         && new SpecReader(stateDirectory.store())
                                         .readStored("cluster.json", written.get())

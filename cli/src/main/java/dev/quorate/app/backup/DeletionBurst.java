@@ -28,19 +28,24 @@ public record DeletionBurst(
     /// Describes a burst.
     ///
     /// @param clusterExists whether the keys can be restored into the original cluster
+    /// @param onServers whether the hosts of a new cluster are for the operator to choose
     /// @param severalLineages whether a revision is ambiguous without its lineage
     /// @param options appended to the restore commands; empty or starting with a space
     public static DeletionBurst of(
             MassDeletion burst,
             String cluster,
             boolean clusterExists,
+            boolean onServers,
             boolean severalLineages,
             String options) {
         var prefix = KeyText.of(burst.prefix());
         var target = (severalLineages ? burst.lineage() + "@" : "") + burst.revisionBefore();
         var restoreAll =
-                "quorate restore run -c %s --to-revision %s --as %s --local 1"
-                        .formatted(cluster, target, DnsLabel.withSuffix(cluster, "-before"));
+                onServers
+                        ? "quorate restore plan -c %s --to-revision %s".formatted(cluster, target)
+                        : "quorate restore run -c %s --to-revision %s --as %s --local 1"
+                                .formatted(
+                                        cluster, target, DnsLabel.withSuffix(cluster, "-before"));
         var restoreKeys =
                 "quorate restore keys -c %s --%s %s --to-revision %s%s"
                         .formatted(

@@ -9,6 +9,7 @@ import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.Timeline;
+import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.IOException;
 import java.util.List;
@@ -44,6 +45,7 @@ public record KeyHistoryService(BackupScope scope) {
             throws IOException, InterruptedException {
         var timeline = search(query.deletions(), detector, progress);
         var clusterExists = scope.clusterExists();
+        var onServers = scope.spec(scope.trustedKey()).filter(ClusterSpec::onServers).isPresent();
         var severalLineages = timeline.lineageHistories().size() > 1;
         return new Deletions(
                 detector.found().stream()
@@ -52,6 +54,7 @@ public record KeyHistoryService(BackupScope scope) {
                                         burst,
                                         scope.name(),
                                         clusterExists,
+                                        onServers,
                                         severalLineages,
                                         options))
                         .toList(),

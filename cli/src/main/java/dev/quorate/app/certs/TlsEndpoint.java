@@ -1,6 +1,7 @@
 package dev.quorate.app.certs;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.app.HostInspection;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.ClusterPki;
@@ -96,11 +97,10 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
 
     @Override
     public String toString() {
-        return "%s of %s (%s:%d)"
+        return "%s of %s (%s)"
                 .formatted(
                         kind == Kind.PEER ? "peer port" : "client port",
                         member(),
-                        host.address(),
-                        port());
+                        Text.hostPort(host.address(), port()));
     }
 }

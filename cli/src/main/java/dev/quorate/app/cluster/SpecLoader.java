@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Reads a spec file and validates it as far as possible before anything is changed.
 ///
@@ -29,9 +30,11 @@ import java.util.List;
 /// because etcd exits at once on an unknown flag.
 public record SpecLoader(AppContext app, ProgressListener progress) {
 
-    /// Reads the spec of a new managed cluster.
-    public ClusterSpec read(Path file) throws IOException, InterruptedException {
-        var spec = readAny(file);
+    /// Reads the spec of a restored cluster, which inherits omitted settings from its source.
+    public ClusterSpec readForRestore(Path file, Optional<ClusterSpec> source)
+            throws IOException, InterruptedException {
+        var reader = LocalHostAllocator.reader(app);
+        var spec = read(file, source.map(reader::inheriting).orElse(reader), List.of());
         if (spec.external().isPresent()) {
             throw notApplicable(
                     "%s describes an external cluster, which Quorate cannot create".formatted(file),

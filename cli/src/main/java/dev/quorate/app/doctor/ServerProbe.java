@@ -1,5 +1,6 @@
 package dev.quorate.app.doctor;
 
+import dev.quorate.Text;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.HostSpec;
@@ -45,7 +46,7 @@ final class ServerProbe {
 
     /// Collects the facts. On a target without a member, also starts a temporary listener.
     void measure(List<String> dnsNames) {
-        var bind = named() ? "" : endpoint(0).replaceFirst("0$", "");
+        var bind = named() ? "" : Text.host(host.address()) + ":";
         var arguments =
                 new ArrayList<>(
                         List.of(
@@ -134,7 +135,7 @@ final class ServerProbe {
     }
 
     String endpoint(int port) {
-        return (host.address().contains(":") ? "[%s]:%d" : "%s:%d").formatted(host.address(), port);
+        return Text.hostPort(host.address(), port);
     }
 
     boolean listensOn(int port) {

@@ -4,14 +4,9 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.ProgressListener;
-import dev.quorate.app.cluster.SpecLoader;
-import dev.quorate.app.restore.RestoreRequest.NewCluster;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RestoreCheckpoint;
@@ -21,11 +16,9 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.rebuild.RebuildOptions;
 
 import java.io.IOException;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
-/// Turns a request into a plan and the spec of the new cluster, and resumes interrupted restores.
+/// Turns a request into a plan, and resumes interrupted restores.
 record RestorePlanner(AppContext app, RestoreRequest request) {
     /// An interrupted restore and the spec that it started with.
     ///
@@ -105,60 +98,6 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
         return new RestorePlan(
                 plan.point(),
                 new RebuildOptions(options.bump(), options.historyKept(), spec.version()));
-    }
-
-    /// Reads or generates the spec of the new cluster.
-    ///
-    /// A generated spec inherits the source's latest encryption recipients, so that backups stay
-    /// encrypted and removed recipients stay removed. It also gets at least the source's quota;
-    /// otherwise the cluster might reject all writes.
-    ///
-    /// @param sourceSpec the spec of the source cluster at its last backup
-    ClusterSpec spec(
-            NewCluster cluster,
-            Optional<ClusterSpec> sourceSpec,
-            RestorePlan plan,
-            ProgressListener progress)
-            throws IOException, InterruptedException {
-        var name = cluster.name();
-        if (cluster.specFile().isPresent()) {
-            var file = cluster.specFile().get();
-            var spec = new SpecLoader(app, progress).read(file);
-            if (!spec.name().equals(name)) {
-                throw new OperatorException(
-                        Failure.BAD_INPUT,
-                        ErrorCode.USAGE,
-                        "%s describes cluster '%s', not '%s'".formatted(file, spec.name(), name),
-                        "Nothing was changed.",
-                        "use --as %s, or change metadata.name in the file".formatted(spec.name()));
-            }
-            VersionCompatibility.check(backupVersion(plan.point()), spec.version());
-            return spec;
-        }
-        var recipients =
-                sourceSpec
-                        .map(spec -> spec.backup().recipients())
-                        .filter(latest -> !latest.isEmpty())
-                        .or(() ->
-                                plan.point()
-                                        .chain()
-                                        .base()
-                                        .manifest()
-                                        .encryption()
-                                        .map(Manifest.Encryption::recipients))
-                        .orElse(List.of());
-        var generated =
-                new LocalClusterSpec(app.ports(), LocalClusterSpec.portsOf(app.clusters().specs()))
-                        .create(
-                                name,
-                                cluster.localMembers(),
-                                plan.options().version(),
-                                app.stateDirectory().root().resolve("data").resolve(name))
-                        .withRecipients(recipients);
-        long sourceQuota = sourceSpec.map(spec -> spec.etcd().quotaBytes()).orElse(0L);
-        var sized = generated.withQuota(Math.max(generated.etcd().quotaBytes(), sourceQuota));
-        // The default flags enable auto-compaction, which would remove the preserved history.
-        return request.keepHistory() ? sized.withFlags(Map.of()) : sized;
     }
 
     static EtcdVersion backupVersion(RestorePoint point) {

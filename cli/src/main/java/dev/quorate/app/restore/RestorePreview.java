@@ -6,6 +6,8 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.plan.NearestPoint;
@@ -26,7 +28,9 @@ public sealed interface RestorePreview {
     ///
     /// @param bytes the download size
     /// @param contents empty if the backup was not inspected
+    /// @param differences how the spec of the new cluster differs from that of the source
     /// @param members the size of the new cluster; 0 for a file
+    /// @param source the spec of the source cluster, if it is known
     record Reachable(
             boolean reachable,
             Target target,
@@ -40,16 +44,21 @@ public sealed interface RestorePreview {
             Lost lost,
             List<String> explanation,
             List<String> caveats,
+            List<SpecDiff.Change> differences,
             Nearest nearest,
             @JsonIgnore RestoreRequest request,
             @JsonIgnore RestorePlan plan,
             @JsonIgnore int members,
+            @JsonIgnore Optional<ClusterSpec> source,
+            @JsonIgnore Optional<ClusterSpec> spec,
             @JsonIgnore Optional<InspectionSkipped> inspectionSkipped)
             implements RestorePreview {
         static Reachable of(
                 RestoreRequest request,
                 RestorePlan plan,
                 int members,
+                Optional<ClusterSpec> source,
+                Optional<ClusterSpec> spec,
                 RestoreRates.Estimate estimate,
                 Optional<RestoreContents> contents,
                 Optional<InspectionSkipped> skipped) {
@@ -88,11 +97,15 @@ public sealed interface RestorePreview {
                     contents,
                     lost,
                     point.explanation(),
-                    request.caveats(plan),
+                    request.caveats(plan, source.isPresent()),
+                    source.flatMap(before -> spec.map(after -> SpecDiff.between(before, after)))
+                            .orElse(List.of()),
                     new Nearest(Optional.of(new Point(lineage, point.revision(), time)), next),
                     request,
                     plan,
                     members,
+                    source,
+                    spec,
                     skipped);
         }
     }

@@ -22,6 +22,9 @@ public record RestoreRequest(
     /// The destination of a restore.
     public sealed interface Destination {}
 
+    /// No destination yet, which is enough for a preview.
+    public record Undecided() implements Destination {}
+
     /// A snapshot file, which must not exist yet.
     public record ToFile(Path file) implements Destination {
         public ToFile {
@@ -44,10 +47,15 @@ public record RestoreRequest(
         return noBump ? RevisionBump.disabled() : RevisionBump.beyond(highestRevision);
     }
 
-    List<String> caveats(RestorePlan plan) {
+    List<String> caveats(RestorePlan plan, boolean sourceKnown) {
         var caveats = new ArrayList<>(plan.warnings());
         if (destination instanceof NewCluster cluster) {
             caveats.addAll(plan.clusterWarnings(cluster.caDirectory().isEmpty()));
+            if (!sourceKnown && !(target instanceof RestoreTarget.File)) {
+                caveats.add(
+                        "The source's settings are not inherited: the store has no trusted copy of"
+                                + " its spec.");
+            }
         }
         return caveats;
     }

@@ -14,11 +14,13 @@ import dev.quorate.app.doctor.Servers;
 import dev.quorate.app.restore.RestorePlanner.Unfinished;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.app.restore.RestoreRequest.ToFile;
+import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.Restorer;
@@ -39,15 +41,8 @@ import java.util.Optional;
 public record RestoreService(AppContext app, BackupScope scope, TrustedSigners trust) {
     /// A restore that has passed its checks and is ready to be applied.
     ///
-    /// @param spec the spec of the new cluster; empty for a file
     /// @param resumed whether an interrupted restore has already run steps with this spec
-    /// @param sourceSpec the spec of the source cluster at its last backup
-    public record Plan(
-            RestorePreview.Reachable preview,
-            RestoreSources sources,
-            Optional<ClusterSpec> spec,
-            boolean resumed,
-            Optional<ClusterSpec> sourceSpec) {}
+    public record Plan(RestorePreview.Reachable preview, RestoreSources sources, boolean resumed) {}
 
     /// Describes a restore without changing anything, or reports why the target is unreachable.
     ///
@@ -63,11 +58,10 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         var point = resolution.orThrow();
         var planner = new RestorePlanner(app, request);
         var plan = planner.plan(sources, point);
-        int members = 0;
+        var spec = Optional.<ClusterSpec>empty();
         if (request.destination() instanceof NewCluster cluster) {
-            var spec = planner.spec(cluster, scope.storedSpec(), plan, progress);
-            plan = RestorePlanner.forSpec(spec, plan);
-            members = spec.members();
+            spec = Optional.of(spec(cluster, sources, plan, progress));
+            plan = RestorePlanner.forSpec(spec.get(), plan);
         }
         var chain = point.chain();
         var skipped =
@@ -76,7 +70,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
                         chain.storedBytes(),
                         inspect);
         if (skipped.isPresent()) {
-            return describe(request, plan, members, Optional.empty(), skipped);
+            return describe(request, sources, plan, spec, Optional.empty(), skipped);
         }
         try (var transfer = progress.transfer();
                 var inputs = sources.fetch(point, transfer)) {
@@ -84,8 +78,34 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             var fetched =
                     new RestorePlan(
                             sources.resolver().withChain(point, inputs.chain()), plan.options());
-            return describe(request, fetched, members, Optional.of(contents), skipped);
+            return describe(request, sources, fetched, spec, Optional.of(contents), skipped);
         }
+    }
+
+    /// Returns a name for the replacement of the source: its own if it was destroyed, or else an
+    /// unused one.
+    public String freeName() throws IOException {
+        if (scope.cluster().isPresent() && !scope.clusterExists()) {
+            return scope.name();
+        }
+        var name = DnsLabel.withSuffix(scope.name(), "-new");
+        for (int next = 2; app.stateDirectory().cluster(name).isPresent(); next++) {
+            name = DnsLabel.withSuffix(scope.name(), "-new" + next);
+        }
+        return name;
+    }
+
+    private ClusterSpec spec(
+            NewCluster cluster, RestoreSources sources, RestorePlan plan, ProgressListener progress)
+            throws IOException, InterruptedException {
+        // A store in the spec of a lost manager may be lost too, or need other options here.
+        var source =
+                sources.spec()
+                        .map(spec ->
+                                scope.cluster().isEmpty() && spec.backup().store().isPresent()
+                                        ? spec.withStore(scope.address())
+                                        : spec);
+        return new RestoredSpec(app, cluster, plan, progress).build(source);
     }
 
     /// Plans a restore, or the resumption of an interrupted one.
@@ -95,6 +115,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             throws IOException, InterruptedException {
         var sources = RestoreSources.of(scope, trust, app.clock(), progress);
         return switch (request.destination()) {
+            case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
             case ToFile(var file) -> planFile(request, sources, file);
             case NewCluster cluster -> {
                 OperationLock.awaitFree(app, cluster.name(), lockTimeout, progress);
@@ -116,11 +137,15 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
                     "choose another file name, or move the existing file");
         }
         return new Plan(
-                describe(request, plan, 0, Optional.empty(), Optional.empty()),
+                describe(
+                        request,
+                        sources,
+                        plan,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()),
                 sources,
-                Optional.empty(),
-                false,
-                Optional.empty());
+                false);
     }
 
     private Plan planCluster(
@@ -138,33 +163,40 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
                         : planner.plan(sources);
         scope.repository().requireDecryptable(plan.point().chain().base().manifest());
         var begun = unfinished.filter(Unfinished::begun);
-        var sourceSpec = scope.storedSpec();
-        var spec =
-                begun.isPresent()
-                        ? begun.get().spec()
-                        : planner.spec(cluster, sourceSpec, plan, progress);
+
+        var spec = begun.isPresent() ? begun.get().spec() : spec(cluster, sources, plan, progress);
         new ServerCheck(app, new Servers(spec, cluster.specFile().orElse(null)))
                 .requireForNewCluster(progress);
         var preview =
                 describe(
                         request,
+                        sources,
                         RestorePlanner.forSpec(spec, plan),
-                        spec.members(),
+                        Optional.of(spec),
                         Optional.empty(),
                         Optional.empty());
-        return new Plan(preview, sources, Optional.of(spec), begun.isPresent(), sourceSpec);
+        return new Plan(preview, sources, begun.isPresent());
     }
 
     private RestorePreview.Reachable describe(
             RestoreRequest request,
+            RestoreSources sources,
             RestorePlan plan,
-            int members,
+            Optional<ClusterSpec> spec,
             Optional<RestoreContents> contents,
-            Optional<InspectionSkipped> skipped) {
+            Optional<InspectionSkipped> skipped)
+            throws IOException {
+        var source = sources.spec();
+        // Without a destination, the estimate is for a replacement of the same size.
+        int members =
+                (request.destination() instanceof Undecided ? source : spec)
+                        .map(ClusterSpec::members)
+                        .orElse(0);
         var estimate =
                 RestoreRates.read(scope.stateDirectory().root())
                         .estimate(plan.point().chain(), scope.address().toString(), members);
-        return RestorePreview.Reachable.of(request, plan, members, estimate, contents, skipped);
+        return RestorePreview.Reachable.of(
+                request, plan, members, source, spec, estimate, contents, skipped);
     }
 
     /// Runs the restore.
@@ -175,6 +207,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             Plan plan, String command, Duration timeout, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         return switch (plan.preview().request().destination()) {
+            case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
             case ToFile(var file) -> restoreFile(plan, file, progress);
             case NewCluster cluster ->
                     restoreCluster(plan, cluster, command, timeout, caller, progress);
@@ -217,17 +250,20 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         }
     }
 
-    /// Builds the spec again and stores it under one lock, because another cluster may have taken
-    /// the ports since the plan was made.
+    /// Chooses local ports again and stores them under one lock, because another cluster may have
+    /// taken them since the plan was made.
     private Cluster prepare(Plan planned, NewCluster destination, ProgressListener progress)
             throws IOException, InterruptedException {
         var plan = planned.preview().plan();
         try (var _ = app.stateDirectory().lockPorts()) {
-            var spec =
-                    planned.resumed()
-                            ? planned.spec().orElseThrow()
-                            : new RestorePlanner(app, planned.preview().request())
-                                    .spec(destination, planned.sourceSpec(), plan, progress);
+            var spec = planned.preview().spec().orElseThrow();
+            if (!planned.resumed() && destination.specFile().isEmpty()) {
+                spec =
+                        spec.withHosts(
+                                new RestoredSpec(app, destination, plan, progress)
+                                        .local(spec.version())
+                                        .hosts());
+            }
             return app.clusters().prepare(spec, Restorer.origin(plan), destination.caDirectory());
         }
     }

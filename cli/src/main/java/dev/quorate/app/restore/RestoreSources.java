@@ -16,6 +16,7 @@ import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.plan.LiveRevision;
@@ -128,6 +129,12 @@ public final class RestoreSources implements SnapshotHistorySearch {
         return Math.max(
                 Math.max(catalog.highestRevision(), live.map(LiveRevision::revision).orElse(0L)),
                 RelatedClusters.of(scope.stateDirectory(), scope.name()).highestRevision());
+    }
+
+    /// Returns the spec of the source cluster. Anyone who can write to the store could choose the
+    /// new cluster's recipients, so a spec from there needs the key that the operator trusts.
+    Optional<ClusterSpec> spec() throws IOException {
+        return scope.spec(catalog.trusted());
     }
 
     public RestorePointResolver resolver() {

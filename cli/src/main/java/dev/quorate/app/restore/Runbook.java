@@ -327,8 +327,19 @@ final class Runbook {
                 commands.withIdentity(
                         "restore keys --prefix '' --to-revision %d --into %s --on-conflict skip --dry-run"
                                 .formatted(revision, name)));
-        text("", "To restore the whole keyspace into a separate cluster:", "");
-        shell(commands.restore("run", "--to-revision " + revision, commands.beside("-before"), 1));
+        text(
+                "",
+                commands.onServers()
+                        ? "To restore the whole keyspace into a separate cluster, with the spec"
+                                + " from \"Quorum is lost\":"
+                        : "To restore the whole keyspace into a separate cluster:",
+                "");
+        shell(
+                commands.restore(
+                        "run",
+                        "--to-revision " + revision,
+                        commands.onServers() ? commands.successor() : commands.beside("-before"),
+                        1));
     }
 
     private void managerLost() {

@@ -82,16 +82,13 @@ record RunbookCommands(RunbookFacts facts) {
     }
 
     private String restored(String verb, String target, String as, int members) {
-        var where =
-                onServers() && as.equals(successor())
-                        ? "-f " + successorFile()
-                        : "--local " + members;
+        var where = onServers() ? "-f " + successorFile() : "--local " + members;
         return "quorate restore %s -c %s %s --as %s %s".formatted(verb, name(), target, as, where);
     }
 
     /// Returns whether any member runs on a server.
     boolean onServers() {
-        return !facts.spec().hosts().stream().allMatch(HostSpec::local);
+        return facts.spec().onServers();
     }
 
     String successorFile() {

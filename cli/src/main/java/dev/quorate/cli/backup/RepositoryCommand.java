@@ -37,10 +37,8 @@ abstract class RepositoryCommand extends BaseCommand {
         terminal().next(store.addTo(command));
     }
 
-    /// Suggests a restore of a backup into a new cluster.
+    /// Suggests a restore of a backup. The plan prints the complete command, with a destination.
     final void suggestRestore(String cluster, String id) {
-        suggest(
-                "quorate restore plan -c %s --to-snapshot %s --as NAME --local 3"
-                        .formatted(cluster, id));
+        suggest("quorate restore plan -c %s --to-snapshot %s".formatted(cluster, id));
     }
 }

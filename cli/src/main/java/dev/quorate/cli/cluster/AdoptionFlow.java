@@ -88,7 +88,7 @@ record AdoptionFlow(
                 "Store this command outside this machine. It restores the latest point on any machine that can read the store%s:"
                         .formatted(
                                 adopted.summary().encrypted()
-                                        ? " and has the age identity in identity.txt"
+                                        ? " (replace FILE with the age identity file)"
                                         : ""));
         terminal.data("  " + adopted.restoreCommand());
     }

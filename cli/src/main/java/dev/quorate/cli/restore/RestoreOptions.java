@@ -27,7 +27,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -57,7 +56,9 @@ final class RestoreOptions {
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
-            description = "With --as: the spec of the new cluster.")
+            description =
+                    "With --as: the spec of the new cluster. Omitted settings are inherited from"
+                            + " the source.")
     private @Nullable Path file;
 
     @Option(
@@ -85,7 +86,7 @@ final class RestoreOptions {
             names = "--keep-history",
             description =
                     "Preserve earlier revisions. Implies --no-bump and slows down etcd's startup."
-                            + " With --local, also disables auto-compaction.")
+                            + " Auto-compaction is not inherited.")
     private boolean keepHistory;
 
     @Option(
@@ -97,8 +98,9 @@ final class RestoreOptions {
     /// Validates the options and returns them as a request.
     ///
     /// @param now the base for relative times
-    RestoreRequest request(Instant now, CommandLine commandLine) {
-        if ((as == null) == (toFile == null)) {
+    /// @param destinationRequired false for a plan
+    RestoreRequest request(Instant now, boolean destinationRequired, CommandLine commandLine) {
+        if (as == null ? toFile == null && destinationRequired : toFile != null) {
             throw new ParameterException(
                     commandLine,
                     "specify one destination: --as NAME (--local N | -f FILE) or --to-file FILE");
@@ -106,7 +108,7 @@ final class RestoreOptions {
         if (as != null && (local == null) == (file == null)) {
             throw new ParameterException(commandLine, "--as requires either --local N or -f FILE");
         }
-        if (toFile != null && (local != null || file != null)) {
+        if (as == null && (local != null || file != null)) {
             throw new ParameterException(commandLine, "--local and -f require --as");
         }
         if (version != null && file != null) {
@@ -176,7 +178,9 @@ final class RestoreOptions {
 
     private RestoreRequest.Destination destination(CommandLine commandLine) {
         if (as == null) {
-            return new RestoreRequest.ToFile(Objects.requireNonNull(toFile));
+            return toFile == null
+                    ? new RestoreRequest.Undecided()
+                    : new RestoreRequest.ToFile(toFile);
         }
         try {
             DnsLabel.ofNewCluster(as);

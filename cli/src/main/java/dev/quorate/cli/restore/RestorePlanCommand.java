@@ -1,6 +1,10 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Text;
 import dev.quorate.app.restore.RestorePreview;
+import dev.quorate.app.restore.RestoreRequest;
+import dev.quorate.app.restore.RestoreService;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -9,24 +13,29 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.restore.plan.RestoreTarget;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 
 /// Implements `quorate restore plan`.
 @Command(
         name = "plan",
         description = {
             "Preview a restore: backup, duration, data loss and warnings",
-            "Changes nothing. If the target cannot be restored, exits with code 8 and shows the"
-                    + " nearest points that can."
+            "Changes nothing, and needs no destination. With one, it also shows how the new cluster"
+                + " differs from the source. If the target cannot be restored, exits with code 8"
+                + " and shows the nearest points that can."
         },
         footer = {
+            "  quorate restore plan -c prod --to-time now-15m",
             "  quorate restore plan -c prod --latest --as prod-new -f prod-new.yaml",
-            "  quorate restore plan -c prod --to-time now-15m --as scratch --local 1",
             "  quorate restore plan -c prod --before-delete /config/users --to-file prod.db"
         })
 public final class RestorePlanCommand extends BaseCommand {
@@ -46,7 +55,7 @@ public final class RestorePlanCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var request = restore.request(app().clock().instant(), spec.commandLine());
+        var request = restore.request(app().clock().instant(), false, spec.commandLine());
         var terminal = terminal();
         try (var source =
                 restore.open(
@@ -57,14 +66,18 @@ public final class RestorePlanCommand extends BaseCommand {
                         trust,
                         terminal)) {
             switch (source.service().preview(request, inspect, terminal)) {
-                case RestorePreview.Reachable preview ->
-                        terminal.print(
-                                preview,
-                                output.format,
-                                _ ->
-                                        RestoreView.plan(preview).stream()
-                                                .map(store::addTo)
-                                                .forEach(terminal::data));
+                case RestorePreview.Reachable preview -> {
+                    var next = runCommand(source.service(), preview);
+                    terminal.print(
+                            preview,
+                            output.format,
+                            _ -> {
+                                RestoreView.plan(preview).stream()
+                                        .map(store::addTo)
+                                        .forEach(terminal::data);
+                                terminal.next(next);
+                            });
+                }
                 case RestorePreview.Unreachable unreachable -> {
                     terminal.print(unreachable, output.format, _ -> {});
                     throw new AfterOutputException(unreachable.error());
@@ -72,5 +85,51 @@ public final class RestorePlanCommand extends BaseCommand {
             }
             return ExitCode.DONE;
         }
+    }
+
+    /// Returns the command that runs this plan: the same options, and whatever a run needs besides.
+    private String runCommand(RestoreService service, RestorePreview.Reachable preview)
+            throws IOException {
+        var options = new LinkedHashMap<String, List<String>>();
+        var target = preview.request().target();
+        var name = service.scope().name();
+        if (!(target instanceof RestoreTarget.File)) {
+            options.put("--cluster", List.of("-c", name));
+        }
+        for (var given : spec.commandLine().getParseResult().matchedOptions()) {
+            var words = new ArrayList<>(List.of(given.longestName()));
+            if (given.arity().max() > 0) {
+                words.addAll(given.originalStringValues());
+            }
+            options.putIfAbsent(given.longestName(), words);
+        }
+        options.keySet().removeAll(List.of("--inspect", "--output"));
+        if (target instanceof RestoreTarget.Time time) {
+            // A relative time would mean a later point by then.
+            options.put("--to-time", List.of("--to-time", Text.exactTime(time.at())));
+        }
+        if (preview.plan().point().chain().base().manifest().encryption().isPresent()) {
+            options.putIfAbsent("--identity", List.of("--identity", "FILE"));
+        }
+        var destination = "";
+        if (preview.request().destination() instanceof RestoreRequest.Undecided) {
+            var managed = preview.source().filter(source -> source.external().isEmpty());
+            if (managed.isEmpty()) {
+                destination = " --to-file %s-restored.db".formatted(name);
+            } else if (managed.get().onServers()) {
+                options.remove("--etcd-version");
+                destination =
+                        " --as %s -f SPEC  # SPEC is a spec file with this name, the new hosts and version %s"
+                                .formatted(service.freeName(), preview.plan().options().version());
+            } else {
+                destination =
+                        " --as %s --local %d"
+                                .formatted(
+                                        service.freeName(), managed.get().membersForNewCluster());
+            }
+        }
+        return "quorate restore run"
+                + ShellText.arguments(options.values().stream().flatMap(List::stream).toList())
+                + destination;
     }
 }

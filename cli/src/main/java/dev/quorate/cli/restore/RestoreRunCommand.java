@@ -46,7 +46,7 @@ public final class RestoreRunCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var request = restore.request(app().clock().instant(), spec.commandLine());
+        var request = restore.request(app().clock().instant(), true, spec.commandLine());
         var terminal = terminal();
         try (var source =
                 restore.open(

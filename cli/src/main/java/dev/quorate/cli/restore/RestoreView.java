@@ -6,6 +6,7 @@ import dev.quorate.app.restore.RestoreContents;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.KubernetesEncryptionKey;
@@ -49,6 +50,12 @@ final class RestoreView {
                         "%s, etcd %s"
                                 .formatted(
                                         destination(preview), preview.plan().options().version())));
+        preview.spec().ifPresent(spec -> lines.add(field("Backups", backups(spec))));
+        var label = "Changes";
+        for (var difference : preview.differences()) {
+            lines.add(field(label, difference.toString()));
+            label = "";
+        }
         preview.caveats().forEach(caveat -> lines.add(field("Note", caveat)));
         return lines;
     }
@@ -137,8 +144,19 @@ final class RestoreView {
         };
     }
 
+    private static String backups(ClusterSpec spec) {
+        return "%s, %s"
+                .formatted(
+                        spec.backup()
+                                .store()
+                                .map(store -> store + "/" + spec.name())
+                                .orElse("in the state directory"),
+                        spec.backup().recipients().isEmpty() ? "not encrypted" : "encrypted");
+    }
+
     private static String destination(RestorePreview.Reachable preview) {
         return switch (preview.request().destination()) {
+            case RestoreRequest.Undecided _ -> "new cluster or snapshot file";
             case RestoreRequest.ToFile(var file) -> "snapshot file " + file;
             case RestoreRequest.NewCluster cluster ->
                     "new cluster %s with %s and a new cluster ID"

@@ -17,6 +17,10 @@ import java.util.Optional;
 
 class MassDeletionViewTest {
     private static List<String> notes(boolean clusterExists) {
+        return notes(clusterExists, false);
+    }
+
+    private static List<String> notes(boolean clusterExists, boolean onServers) {
         var burst =
                 new MassDeletion(
                         new LineageId("00000000000000c1-aa"),
@@ -27,7 +31,7 @@ class MassDeletionViewTest {
                         Instant.EPOCH,
                         Instant.EPOCH.plusSeconds(2),
                         true);
-        var items = List.of(DeletionBurst.of(burst, "dev", clusterExists, false, ""));
+        var items = List.of(DeletionBurst.of(burst, "dev", clusterExists, onServers, false, ""));
         return MassDeletionView.notes(
                 new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty()));
     }
@@ -38,6 +42,13 @@ class MassDeletionViewTest {
         assertThat(notes(true).getFirst())
                 .startsWith("3 deletions under /registry/events/")
                 .endsWith("the last revision before them is 40");
+    }
+
+    @Test
+    void suggestsLocalMembersOnlyForALocalCluster() {
+        assertThat(notes(true, false)).anyMatch(note -> note.endsWith("--as dev-before --local 1"));
+        assertThat(notes(true, true))
+                .anyMatch(note -> note.endsWith("quorate restore plan -c dev --to-revision 40"));
     }
 
     @Test

@@ -87,7 +87,9 @@ class RemedyTest {
 
         assertThat(result.exit()).isEqualTo(5);
         assertThat(result.err())
-                .contains("cluster dev was destroyed", "quorate restore run -c dev --latest");
+                .contains(
+                        "cluster dev was destroyed",
+                        "quorate restore plan -c dev --latest --as dev-new --local 1");
     }
 
     @Test

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent.Placement;
@@ -228,14 +229,17 @@ public final class ClusterRegistry {
     /// Registers a new cluster, or reopens one whose bootstrap was interrupted. If the earlier
     /// attempt took no step, the new spec replaces the old one.
     ///
-    /// @param origin the backup to restore; empty for a new cluster
+    /// @param origin the backup to restore; empty for a new cluster. A restored cluster takes over
+    ///   the signing key of an earlier cluster with its name, and so continues that repository.
     /// @param caDirectory existing CAs to use instead of new ones
     /// @throws OperatorException if the cluster was registered with different CAs, which clients
     ///   would not trust
     public Cluster prepare(ClusterSpec asked, String origin, Optional<Path> caDirectory)
             throws IOException {
-        var spec = withUnusedStore(asked);
         try (var _ = stateDirectory.lock()) {
+            var signer =
+                    origin.isEmpty() ? Optional.<SigningKey>empty() : latestSigner(asked.name());
+            var spec = signer.isPresent() ? asked : withUnusedStore(asked);
             var known = stateDirectory.cluster(spec.name());
             if (known.isPresent()) {
                 var state = known.get().record().state();
@@ -262,10 +266,31 @@ public final class ClusterRegistry {
                 var kept = stateDirectory.retire(spec.name(), known.get().record().uid());
                 return Cluster.open(
                         stateDirectory,
-                        record(spec, origin, within.map(kept::resolve).or(() -> given)),
+                        record(spec, origin, within.map(kept::resolve).or(() -> given), signer),
                         clock);
             }
-            return Cluster.open(stateDirectory, record(spec, origin, caDirectory), clock);
+            return Cluster.open(stateDirectory, record(spec, origin, caDirectory, signer), clock);
+        }
+    }
+
+    /// Returns the signing key of the newest cluster that has or had this name, if it is usable.
+    public Optional<SigningKey> latestSigner(String name) throws IOException {
+        var latest = stateDirectory.cluster(name);
+        try {
+            // A command may have been killed between retiring one cluster and recording the next.
+            for (var retired : stateDirectory.retired(name)) {
+                if (latest.isEmpty()
+                        || retired.record()
+                                .createdAt()
+                                .isAfter(latest.get().record().createdAt())) {
+                    latest = Optional.of(retired);
+                }
+            }
+            return latest.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(ClusterPki.open(latest.get().pki()).signer());
+        } catch (OperatorException unusable) {
+            return Optional.empty();
         }
     }
 
@@ -388,9 +413,16 @@ public final class ClusterRegistry {
                 : read;
     }
 
-    private FileClusterState record(ClusterSpec spec, String origin, Optional<Path> caDirectory)
+    private FileClusterState record(
+            ClusterSpec spec,
+            String origin,
+            Optional<Path> caDirectory,
+            Optional<SigningKey> signer)
             throws IOException {
         var cluster = stateDirectory.newCluster(spec.name());
+        if (signer.isPresent()) {
+            ClusterPki.importSigner(cluster.pki(), signer.get());
+        }
         DurableFiles.replace(
                 cluster.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
         if (caDirectory.isPresent()) {

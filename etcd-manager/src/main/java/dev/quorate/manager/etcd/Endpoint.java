@@ -1,5 +1,7 @@
 package dev.quorate.manager.etcd;
 
+import dev.quorate.Text;
+
 import java.net.URI;
 
 /// The client address and port of one member.
@@ -18,6 +20,6 @@ public record Endpoint(String address, int port) {
 
     @Override
     public String toString() {
-        return address.indexOf(':') < 0 ? address + ":" + port : "[" + address + "]:" + port;
+        return Text.hostPort(address, port);
     }
 }

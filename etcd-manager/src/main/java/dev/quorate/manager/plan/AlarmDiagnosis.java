@@ -96,7 +96,7 @@ record AlarmDiagnosis(PlanContext context) {
                 "%s %s; the correct copy is unknown, so no member is replaced"
                         .formatted(CORRUPT_PREFIX, finding),
                 "quorate etcdctl -c %1$s -- endpoint hashkv --cluster  # compare the members first\nquorate etcdctl -c %1$s -- alarm disarm  # if a majority agrees, after replacing the others\n%2$s  # if no majority agrees"
-                        .formatted(name, context.restoreCommand()));
+                        .formatted(name, RestoreSuggestion.latest(context.spec())));
     }
 
     /// Explains a NOSPACE alarm. Replacing a member would not help, because the new database would
@@ -110,12 +110,7 @@ record AlarmDiagnosis(PlanContext context) {
                                 String.join(", ", members),
                                 Text.size(context.spec().etcd().quotaBytes())),
                 // Deleting keys frees no space until their old revisions are compacted.
-                ("delete the keys that you do not need\n"
-                     + "quorate cluster status -c %1$s  # shows the current REVISION\n"
-                     + "quorate etcdctl -c %1$s -- --command-timeout=1h compaction --physical"
-                     + " REVISION\n"
-                     + "quorate etcdctl -c %1$s -- --command-timeout=1h defrag --cluster\n"
-                     + "quorate etcdctl -c %1$s -- alarm disarm")
+                "delete the keys that you do not need\nquorate cluster status -c %1$s  # shows the current REVISION\nquorate etcdctl -c %1$s -- --command-timeout=1h compaction --physical REVISION\nquorate etcdctl -c %1$s -- --command-timeout=1h defrag --cluster\nquorate etcdctl -c %1$s -- alarm disarm"
                         .formatted(name));
     }
 }

@@ -351,12 +351,4 @@ record PlanContext(
     boolean allLocal() {
         return spec.hosts().stream().allMatch(HostSpec::local);
     }
-
-    /// Returns the command that plans a restore of the latest backup into a new cluster.
-    String restoreCommand() {
-        return !allLocal()
-                ? "quorate restore plan -c %s --latest --as NAME -f FILE".formatted(spec.name())
-                : "quorate restore plan -c %s --latest --as NAME --local %d"
-                        .formatted(spec.name(), spec.membersForNewCluster());
-    }
 }

@@ -111,7 +111,7 @@ record QuorumLossDiagnosis(PlanContext context) {
                                                 .formatted(String.join(", ", gone)),
                                 others),
                 "recover the hosts of the missing members with their data\n"
-                        + context.restoreCommand()
+                        + RestoreSuggestion.latest(spec)
                         + "  # if they cannot be recovered");
     }
 }

@@ -27,10 +27,7 @@ public final class VersionChangeGuard {
         return EtcdVersion.reported(had).filter(written.version()::canStartOnDataFrom).isEmpty()
                 ? asBefore
                 : asBefore
-                        + "\nquorate restore plan -c %1$s --latest --as NAME --local %3$d --etcd-version %2$s  # to move to a new cluster on etcd %2$s"
-                                .formatted(
-                                        written.name(),
-                                        written.version(),
-                                        written.membersForNewCluster());
+                        + "\n%1$s --etcd-version %2$s  # to move to a new cluster on etcd %2$s"
+                                .formatted(RestoreSuggestion.latest(written), written.version());
     }
 }

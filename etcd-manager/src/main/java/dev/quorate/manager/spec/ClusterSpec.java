@@ -165,6 +165,23 @@ public record ClusterSpec(
                 new ObjectiveSettings(Optional.empty(), Optional.empty());
     }
 
+    /// Returns a copy with the settings that a restored cluster inherits from its source. The etcd,
+    /// TLS and replacement settings of an external source are unknown.
+    public ClusterSpec inheriting(ClusterSpec source) {
+        var managed = source.external.isEmpty() ? source : this;
+        return new ClusterSpec(
+                name,
+                version,
+                members,
+                hosts,
+                managed.etcd,
+                new TlsSettings(managed.tls.leafValidity(), managed.tls.caValidity()),
+                managed.replacement,
+                source.backup,
+                source.objectives,
+                source.drills);
+    }
+
     /// Returns the size of a cluster that replaces this one. An even size is rounded down, which
     /// tolerates the same number of failures.
     public int membersForNewCluster() {
@@ -197,27 +214,19 @@ public record ClusterSpec(
 
     /// Returns a copy with exactly these etcd flags.
     public ClusterSpec withFlags(Map<String, String> wanted) {
-        return with(new EtcdSettings(etcd.quotaBytes(), wanted));
-    }
-
-    public ClusterSpec withQuota(long bytes) {
-        return with(new EtcdSettings(bytes, etcd.flags()));
-    }
-
-    private ClusterSpec with(EtcdSettings wanted) {
         return new ClusterSpec(
                 name,
                 version,
                 members,
                 hosts,
-                wanted,
+                new EtcdSettings(etcd.quotaBytes(), wanted),
                 tls,
                 replacement,
                 backup,
                 objectives,
                 drills,
                 endpointsHook,
-                Optional.empty());
+                external);
     }
 
     /// Returns a copy that encrypts backups for these recipients; an empty list disables
@@ -267,6 +276,11 @@ public record ClusterSpec(
                 drills,
                 endpointsHook,
                 external);
+    }
+
+    /// Returns whether any host is another machine.
+    public boolean onServers() {
+        return !hosts.stream().allMatch(HostSpec::local);
     }
 
     /// Returns the host with this peer URL.

@@ -1,5 +1,6 @@
 package dev.quorate.manager.spec;
 
+import dev.quorate.Text;
 import dev.quorate.manager.spec.value.HostPath;
 
 import java.nio.file.Path;
@@ -62,11 +63,11 @@ public record HostSpec(
 
     /// Returns the URL that identifies this host in etcd's member list.
     public String peerUrl() {
-        return "https://" + bracketed() + ":" + peerPort;
+        return "https://" + Text.hostPort(address, peerPort);
     }
 
     public String clientUrl() {
-        return "https://" + bracketed() + ":" + clientPort;
+        return "https://" + Text.hostPort(address, clientPort);
     }
 
     /// Returns true if both hosts would listen on the same address and port.
@@ -91,9 +92,5 @@ public record HostSpec(
 
     private boolean listensOn(int port) {
         return clientPort == port || peerPort == port;
-    }
-
-    private String bracketed() {
-        return address.indexOf(':') < 0 ? address : "[" + address + "]";
     }
 }

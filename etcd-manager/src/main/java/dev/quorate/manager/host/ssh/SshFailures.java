@@ -196,7 +196,7 @@ record SshFailures(SshTarget target, String host, String specOption) {
     }
 
     private String problem(String reason) {
-        var name = target.host().contains(":") ? "[" + target.host() + "]" : target.host();
+        var name = Text.host(target.host());
         return "SSH to %s%s failed: %s"
                 .formatted(name, target.port().map(port -> ":" + port).orElse(""), reason);
     }

@@ -88,15 +88,14 @@ public final class BackupDecoder {
     private <T> Optional<T> unlessDisabled(
             String name, SectionSchema part, Function<Section, T> decoder, T otherwise) {
         var inner = section.flatMap(backup -> backup.section(name, part));
-        var enabled =
-                inner.flatMap(feature ->
-                        feature.optional("enabled", Scalar::asBoolean, "use true or false"));
+        var enabled = inner.map(Section::enabled);
         var settings = inner.map(decoder).orElse(otherwise);
         return enabled.orElse(true) ? Optional.of(settings) : Optional.empty();
     }
 
     private List<String> recipients(String name, SectionSchema part) {
         return section.flatMap(backup -> backup.section(name, part))
+                .filter(Section::enabled)
                 .flatMap(inner ->
                         inner.requireList(
                                 "recipients",

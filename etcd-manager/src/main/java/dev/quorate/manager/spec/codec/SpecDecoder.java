@@ -147,12 +147,15 @@ public final class SpecDecoder {
 
     private static ObjectiveSettings objectives(Section section, BackupSettings backup) {
         return section.section("objectives", SectionSchema.OBJECTIVES)
+                .filter(Section::enabled)
                 .map(within -> ObjectivesDecoder.objectives(within, backup))
                 .orElse(ObjectiveSettings.NONE);
     }
 
     private static Optional<CronSchedule> drills(Section section) {
-        return section.section("drills", SectionSchema.DRILLS).flatMap(ScheduleDecoder::schedule);
+        return section.section("drills", SectionSchema.DRILLS)
+                .filter(Section::enabled)
+                .flatMap(ScheduleDecoder::schedule);
     }
 
     private Optional<ClusterSpec> spec(Optional<DnsLabel> name, Section section) {

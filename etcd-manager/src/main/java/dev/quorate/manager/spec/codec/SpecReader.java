@@ -28,34 +28,37 @@ public final class SpecReader {
     private final Optional<FlagNames> knownFlags;
     private final Optional<ClusterSpec> current;
     private final Optional<LocalDefaults> local;
+    private final Optional<ClusterSpec> source;
 
     /// @param defaultStore the backup store for specs that set none; no data directory may overlap
     ///   it
     public SpecReader(Path defaultStore) {
-        this(defaultStore, Optional.empty(), Optional.empty(), Optional.empty());
+        this(defaultStore, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     private SpecReader(
             Path defaultStore,
             Optional<FlagNames> knownFlags,
             Optional<ClusterSpec> current,
-            Optional<LocalDefaults> local) {
+            Optional<LocalDefaults> local,
+            Optional<ClusterSpec> source) {
         this.local = local;
         this.defaultStore = defaultStore;
         this.knownFlags = knownFlags;
         this.current = current;
+        this.source = source;
     }
 
     /// Returns a reader that also rejects unknown etcd flags.
     ///
     /// @param flags the flags of the etcd version in the spec
     public SpecReader withKnownFlags(FlagNames flags) {
-        return new SpecReader(defaultStore, Optional.of(flags), current, local);
+        return new SpecReader(defaultStore, Optional.of(flags), current, local, source);
     }
 
     /// Returns a reader that completes local hosts without ports or a data directory.
     public SpecReader withLocalDefaults(LocalDefaults defaults) {
-        return new SpecReader(defaultStore, knownFlags, current, Optional.of(defaults));
+        return new SpecReader(defaultStore, knownFlags, current, Optional.of(defaults), source);
     }
 
     /// Returns a reader that also rejects shrinking a running cluster by more than one step, such
@@ -63,7 +66,12 @@ public final class SpecReader {
     ///
     /// @param now the cluster's current spec
     public SpecReader withCurrentSpec(ClusterSpec now) {
-        return new SpecReader(defaultStore, knownFlags, Optional.of(now), local);
+        return new SpecReader(defaultStore, knownFlags, Optional.of(now), local, source);
+    }
+
+    /// Returns a reader that takes omitted settings from the source of a restore.
+    public SpecReader inheriting(ClusterSpec restored) {
+        return new SpecReader(defaultStore, knownFlags, current, local, Optional.of(restored));
     }
 
     /// Reads a spec that a user wrote.
@@ -120,9 +128,11 @@ public final class SpecReader {
         if (mapping.isEmpty() && problems.isEmpty()) {
             refuseRoot(problems, "contains no spec");
         }
-        return mapping.flatMap(node ->
-                new SpecDecoder(problems, defaultStore, origin, knownFlags, current, local)
-                        .decode(node));
+        return mapping.map(node ->
+                        source.map(from -> InheritedSettings.addTo(node, from)).orElse(node))
+                .flatMap(node ->
+                        new SpecDecoder(problems, defaultStore, origin, knownFlags, current, local)
+                                .decode(node));
     }
 
     private static Optional<Mapping> mapping(YamlNode root, ProblemCollector problems) {

@@ -44,6 +44,11 @@ public final class Section {
         return node.entry(key).isPresent();
     }
 
+    /// Returns false if the section says `enabled: false`.
+    public boolean enabled() {
+        return optional("enabled", YamlNode.Scalar::asBoolean, "use true or false").orElse(true);
+    }
+
     public Optional<Field> field(String key) {
         return node.entry(key).map(entry -> field(problems, path, entry));
     }

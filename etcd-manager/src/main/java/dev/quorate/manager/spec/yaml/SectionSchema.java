@@ -127,16 +127,16 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     Map.of());
 
     public static final SectionSchema OBJECTIVES =
-            new SectionSchema("spec.objectives", List.of("rpo", "rto"), Map.of());
+            new SectionSchema("spec.objectives", List.of("enabled", "rpo", "rto"), Map.of());
 
     public static final SectionSchema DRILLS =
-            new SectionSchema("spec.drills", List.of("cron", "timeZone"), Map.of());
+            new SectionSchema("spec.drills", List.of("enabled", "cron", "timeZone"), Map.of());
 
     public static final SectionSchema ENCRYPTION =
-            new SectionSchema("spec.backup.encryption", List.of("recipients"), Map.of());
+            new SectionSchema("spec.backup.encryption", List.of("enabled", "recipients"), Map.of());
 
     public static final SectionSchema ESCROW =
-            new SectionSchema("spec.backup.escrow", List.of("recipients"), Map.of());
+            new SectionSchema("spec.backup.escrow", List.of("enabled", "recipients"), Map.of());
 
     public static final SectionSchema S3 =
             new SectionSchema(

@@ -18,13 +18,8 @@ public sealed interface YamlNode {
         /// Matches text that some YAML 1.1 or 1.2 parser reads as a boolean, number, date or null.
         private static final Pattern AMBIGUOUS =
                 Pattern.compile(
-                        "(?i:y|n|yes|no|on|off|true|false|null|~|"
-                                + "[-+]?\\.(inf|nan)|"
-                                + "[-+]?0[xob]?[0-9a-f_]+|"
-                                + "[-+]?[0-9][0-9_]*(\\.[0-9_]*)?(e[-+]?[0-9]+)?|"
-                                + "[-+]?\\.[0-9][0-9_]*(e[-+]?[0-9]+)?|"
-                                + "[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\\.[0-9_]*)?|"
-                                + "[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}([t ].*)?)");
+                        "(?i:y|n|yes|no|on|off|true|false|null|~|[-+]?\\.(inf|nan)|[-+]?0[xob]?[0-9a-f_]+|[-+]?[0-9][0-9_]*(\\.[0-9_]*)?(e[-+]?[0-9]+)?|[-+]?\\.[0-9][0-9_]*(e[-+]?[0-9]+)?|[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\\.[0-9_]*)?|[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}([t"
+                            + " ].*)?)");
 
         private static final Pattern PLAIN_SAFE =
                 Pattern.compile("[A-Za-z0-9/_.]([A-Za-z0-9/_.:=+@-]*[A-Za-z0-9/_.=+@-])?");
@@ -64,7 +59,7 @@ public sealed interface YamlNode {
             entries = List.copyOf(entries);
         }
 
-        Optional<Entry> entry(String key) {
+        public Optional<Entry> entry(String key) {
             return entries.stream().filter(entry -> entry.key().text().equals(key)).findFirst();
         }
     }

@@ -1,0 +1,139 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.SpecLoader;
+import dev.quorate.app.restore.RestoreRequest.NewCluster;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.release.install.KnownFlags;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.install.VersionCompatibility;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Builds the spec of a restored cluster, which inherits the settings of its source.
+record RestoredSpec(
+        AppContext app, NewCluster cluster, RestorePlan plan, ProgressListener progress) {
+    /// Reads or generates the spec.
+    ///
+    /// @param source empty if the source's spec is unknown
+    ClusterSpec build(Optional<ClusterSpec> source) throws IOException, InterruptedException {
+        var inherited = source.map(spec -> spec.withFlags(flags(spec)));
+        return withUsableStore(
+                cluster.specFile().isPresent()
+                        ? read(cluster.specFile().get(), inherited)
+                        : generate(inherited));
+    }
+
+    private ClusterSpec read(Path file, Optional<ClusterSpec> source)
+            throws IOException, InterruptedException {
+        var spec = new SpecLoader(app, progress).readForRestore(file, source);
+        if (!spec.name().equals(cluster.name())) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.USAGE,
+                    "%s describes cluster '%s', not '%s'"
+                            .formatted(file, spec.name(), cluster.name()),
+                    "Nothing was changed.",
+                    "use --as %s, or change metadata.name in the file".formatted(spec.name()));
+        }
+        VersionCompatibility.check(RestorePlanner.backupVersion(plan.point()), spec.version());
+        return spec;
+    }
+
+    private ClusterSpec generate(Optional<ClusterSpec> source)
+            throws IOException, InterruptedException {
+        var version = plan.options().version();
+        var defaults = local(version);
+        var generated = defaults.withFlags(flags(defaults));
+        if (source.isEmpty()) {
+            var encryption = plan.point().chain().base().manifest().encryption();
+            return generated.withRecipients(
+                    encryption.map(Manifest.Encryption::recipients).orElse(List.of()));
+        }
+        var spec = generated.inheriting(source.get());
+        if (version.minor() == RestorePlanner.backupVersion(plan.point()).minor()
+                && version.minor() == source.get().version().minor()) {
+            return spec;
+        }
+        // etcd exits on a flag that its version has removed. The plan shows the difference.
+        var flags = new HashMap<>(spec.etcd().flags());
+        flags.keySet().retainAll(new KnownFlags(app.machine()).of(app.binaries(version, progress)));
+        return spec.withFlags(flags);
+    }
+
+    /// Returns a default spec with ports that are free now.
+    ClusterSpec local(EtcdVersion version) throws IOException {
+        return new LocalClusterSpec(app.ports(), LocalClusterSpec.portsOf(app.clusters().specs()))
+                .create(
+                        cluster.name(),
+                        cluster.localMembers(),
+                        version,
+                        app.stateDirectory().root().resolve("data").resolve(cluster.name()));
+    }
+
+    /// Auto-compaction would remove the history that `--keep-history` preserves.
+    private Map<String, String> flags(ClusterSpec spec) {
+        var flags = new HashMap<>(spec.etcd().flags());
+        flags.keySet()
+                .removeIf(name ->
+                        plan.options().historyKept() && name.startsWith("auto-compaction-"));
+        return flags;
+    }
+
+    /// Makes sure that the cluster can take backups. In the state directory, another store is
+    /// chosen if necessary.
+    private ClusterSpec withUsableStore(ClusterSpec spec) throws IOException {
+        var state = app.stateDirectory();
+        var address = spec.backup().store().orElse(new StoreAddress.Directory(state.store()));
+        if (!belongsToAnotherCluster(address)) {
+            return spec;
+        }
+        if (address instanceof StoreAddress.Directory(var path)
+                && (path.equals(state.store()) || state.isAssignedStore(path))) {
+            return spec.withStore(new StoreAddress.Directory(state.storeFor(spec.name())));
+        }
+        throw new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.STORE_OF_ANOTHER_CLUSTER,
+                "the new cluster could not take backups: %s/%s belongs to a cluster whose signing key is not in the state directory"
+                        .formatted(address, spec.name()),
+                "Nothing was changed.",
+                "choose another name with --as, or set another backup.store in the spec for -f");
+    }
+
+    private boolean belongsToAnotherCluster(StoreAddress address) throws IOException {
+        if (address instanceof StoreAddress.Directory(var path)
+                && !Files.exists(path.resolve(cluster.name()))) {
+            return false;
+        }
+        var key = app.clusters().latestSigner(cluster.name()).orElseGet(SigningKey::create);
+        try (var store = Stores.open(address)) {
+            BackupRepository.open(store, cluster.name()).requireOwner("", key.verifyingKey());
+            return false;
+        } catch (OperatorException failed) {
+            if (failed.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
+                return true;
+            }
+            // The data may come from a copy of the store. Recovery must not wait for the original.
+            progress.note("warning: backups of the new cluster may fail: " + failed.problem());
+            return false;
+        }
+    }
+}
