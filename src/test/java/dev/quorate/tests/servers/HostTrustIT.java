@@ -149,7 +149,7 @@ class HostTrustIT {
                                     .start("host", "check", "-c", "prod")
                                     .await(Duration.ofMinutes(1))
                                     .toString()
-                                    .contains("connection timed out or no route to host"));
+                                    .contains("no answer through the jump host"));
         } finally {
             fleet.host(1).succeed("systemctl stop second-sshd");
             Directories.delete(BIN);

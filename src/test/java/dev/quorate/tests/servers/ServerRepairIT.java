@@ -116,6 +116,8 @@ class ServerRepairIT {
         var withoutH2 = fleet.spec("prod", 3, 5).replaceAll(".*name: h2,.*\n", "");
         var renamed = fleet.spec("prod", 3, 5).replace("name: h2,", "name: other,");
         try (var writer = RecordingWriter.to(cluster)) {
+            apply(withoutH2.replace("user: ops", "user: opz"))
+                    .expectRefusal(15, "Permission denied");
             apply(renamed).expectRefusal(6, "changes hosts that have members: h2");
 
             assertThat(apply(withoutH2).expect(0).err()).contains("host h2 is no longer managed");
@@ -243,14 +245,13 @@ class ServerRepairIT {
         host.succeed("mkdir -p /var/lib/etcd; mount -t tmpfs -o size=9g volume /var/lib/etcd");
         var cluster = createWithDaemon(4, GRACE);
         try (var writer = RecordingWriter.to(cluster)) {
-            host.succeed(
-                    "mount -o remount,size=$(df -k --output=used /var/lib/etcd | tail -n 1 | tr -d"
-                            + " ' ')k /var/lib/etcd");
+            host.succeed("mount -o remount,size=400m /var/lib/etcd");
+            host.run("cat /dev/zero >/var/lib/etcd/filler");
             awaitStatus("no space left on device");
             awaitProbeAfter(GRACE.multipliedBy(3));
             assertThat(cluster.hasCompletedStep("RemoveMember", "prod-2")).isFalse();
 
-            host.succeed("mount -o remount,size=9g /var/lib/etcd");
+            host.succeed("rm /var/lib/etcd/filler; mount -o remount,size=9g /var/lib/etcd");
 
             awaitHealthy(cluster, "name", "prod-1", "prod-2", "prod-3");
             writer.awaitProgress();

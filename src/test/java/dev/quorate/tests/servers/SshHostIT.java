@@ -178,10 +178,14 @@ class SshHostIT extends HostContract {
     }
 
     @Test
-    void hostWithoutSshdOrSudoIsNotSilent() throws Exception {
+    void hostWithoutSudoIsNotSilent() throws Exception {
         server.succeed("rm /etc/sudoers.d/ops");
         assertSshFails(ErrorCode.SSH_SUDO_FAILED, "sudo: a password is required");
-        server.succeed("systemctl stop ssh; kill $(pgrep -x sshd)");
+    }
+
+    @Test
+    void hostWithoutSshdIsNotSilent() {
+        server.succeed("systemctl stop ssh; pkill -x sshd || true");
         assertSshFails(ErrorCode.SSH_FAILED, "connection refused");
     }
 

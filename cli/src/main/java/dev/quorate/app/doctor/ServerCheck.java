@@ -7,14 +7,18 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
+import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,6 +30,7 @@ import java.util.stream.Collectors;
 /// Checks whether the servers of a spec can run members. Makes no lasting changes.
 public record ServerCheck(AppContext app, Servers servers) {
     private static final int THREADS_MAX = 32;
+    private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(20);
 
     /// The result of one check of one host.
     public record Item(String host, @JsonUnwrapped CheckResult result) {
@@ -104,6 +109,29 @@ public record ServerCheck(AppContext app, Servers servers) {
                         host -> receiving.contains(host.name()),
                         host -> !leaving.contains(host.name())),
                 progress);
+    }
+
+    /// Checks that each server that is new or changed in the spec accepts a login, so that a typo
+    /// does not lock Quorate out. A server that is down only causes a warning.
+    ///
+    /// @throws OperatorException if SSH or sudo fails
+    public void requireLogins(ClusterSpec before, ProgressListener progress)
+            throws InterruptedException {
+        for (var host : servers.hosts()) {
+            if (!host.draining()
+                    && before.host(host.name())
+                            .filter(old -> old.ssh().equals(host.ssh()))
+                            .isEmpty()) {
+                try {
+                    var _ = servers.connect(app, host).run("true", List.of(), LOGIN_TIMEOUT);
+                } catch (ConnectException silent) {
+                    progress.note(
+                            "warning: host %s: %s".formatted(host.name(), silent.getMessage()));
+                } catch (IOException failed) {
+                    throw Errors.toOperatorException(failed).withUnchanged("Nothing was changed.");
+                }
+            }
+        }
     }
 
     private void require(List<ServerProbe> probes, ProgressListener progress)

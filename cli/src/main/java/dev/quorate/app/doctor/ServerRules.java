@@ -186,7 +186,8 @@ record ServerRules(
                         ? host.clientPort() + ", " + host.peerPort()
                         : String.join(", ", taken),
                 "not used by others",
-                "stop that process, or set other ports in the spec");
+                "set other ports in the spec (etcd.clientPort and etcd.peerPort); an etcd that uses"
+                        + " these may be a member of another cluster");
     }
 
     private CheckResult clientPort() {

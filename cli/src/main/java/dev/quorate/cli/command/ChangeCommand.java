@@ -54,8 +54,9 @@ public abstract class ChangeCommand extends BaseCommand {
     protected final int execute(ChangePlan plan, Confirmation confirmation, String outcome)
             throws IOException, InterruptedException {
         var terminal = terminal();
-        new ServerCheck(app(), new Servers(plan.desired(), specFile()))
-                .requireFor(plan.preview(), terminal);
+        var check = new ServerCheck(app(), new Servers(plan.desired(), specFile()));
+        check.requireFor(plan.preview(), terminal);
+        check.requireLogins(plan.current(), terminal);
         if (change.dryRun) {
             PlanView.printDryRun(terminal, plan, output.format);
             return ExitCode.DONE;

@@ -161,6 +161,13 @@ public final class ClusterReconciler implements ClusterMonitor {
                         left ->
                                 decision instanceof Proceed
                                         && activeBackoff(left.id()).isPresent());
+        // While a command changes the cluster, an extra or a stopped member is not a problem.
+        if (decision instanceof Refuse && view.quorum().held()) {
+            var holder = interrupted.holder();
+            if (holder.isPresent()) {
+                return waitForLock(holder.get());
+            }
+        }
         // Keep the previous reports during an active wait, because they depend on its outcome.
         if (!(decision instanceof Wait wait) || wait.idle()) {
             result.outstanding().ifPresent(all -> events.outstanding(all, clock.instant()));

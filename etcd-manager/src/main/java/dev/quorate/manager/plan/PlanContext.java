@@ -331,7 +331,9 @@ record PlanContext(
                 .map(seen ->
                         seen.member().label()
                                 + " ("
-                                + seen.state().name().toLowerCase(Locale.ROOT)
+                                + (seen.state() == MemberView.State.CRASHED
+                                        ? "not running"
+                                        : seen.state().name().toLowerCase(Locale.ROOT))
                                 + ")")
                 .toList();
     }

@@ -82,6 +82,19 @@ record ProcessPlanner(PlanContext context) {
                         : cannotStart(host);
             }
         }
+        var down =
+                context.view().voters().stream()
+                        .filter(seen -> seen.state() == MemberView.State.CRASHED)
+                        .map(seen -> seen.member().label())
+                        .toList();
+        if (!accepted && !down.isEmpty() && context.operation().starts().isEmpty()) {
+            return new Refuse(
+                    ErrorCode.VOTERS_DOWN,
+                    "cannot restart a member while voters are not running: "
+                            + String.join(", ", down),
+                    "quorate member start %s -c %s"
+                            .formatted(String.join(" ", down), context.spec().name()));
+        }
         // Accepting an outage does not mean stopping all members at once.
         var unsettled = accepted ? notServingBefore(pending, hosts) : context.unhealthyVoters();
         if (!unsettled.isEmpty()) {

@@ -97,7 +97,12 @@ public final class StepSimulator {
             case AddLearner add -> withLearner(view, add);
             case PromoteLearner promote ->
                     withMembers(
-                            view,
+                            onAllAnswers(
+                                    view,
+                                    status ->
+                                            status.member().equals(promote.id())
+                                                    ? promoted(status)
+                                                    : status),
                             member ->
                                     member.id().equals(promote.id())
                                             ? Optional.of(voter(member))
@@ -309,6 +314,26 @@ public final class StepSimulator {
                                         .map(status -> withAnswer(host, change.apply(status)))
                                         .orElse(host))
                         .toList());
+    }
+
+    private static Answered promoted(Answered status) {
+        return new Answered(
+                status.member(),
+                status.clusterId(),
+                status.leader(),
+                false,
+                status.raftTerm(),
+                status.raftIndex(),
+                status.appliedIndex(),
+                status.revision(),
+                status.version(),
+                status.storageVersion(),
+                status.dbSize(),
+                status.dbSizeInUse(),
+                true,
+                true,
+                status.alarms(),
+                status.errors());
     }
 
     private static Answered ledBy(Answered status, MemberId leader) {

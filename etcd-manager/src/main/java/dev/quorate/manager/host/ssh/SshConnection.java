@@ -79,14 +79,19 @@ public final class SshConnection {
     /// @param specOption selects the host's spec in the `quorate host trust` command of a remedy,
     ///   such as `-c prod`
     public SshConnection(HostSpec host, Path stateRoot, String specOption) {
-        this.failures = new SshFailures(host.ssh().orElseThrow(), host.name(), specOption);
+
         this.target = host.ssh().orElseThrow();
         this.stateRoot = stateRoot.toAbsolutePath();
+        this.failures = new SshFailures(target, host.name(), specOption, knownHosts());
     }
 
     /// Returns the file in which this host's key is recorded.
     public Path knownHosts() {
         return target.knownHosts().orElse(stateRoot.resolve("known_hosts"));
+    }
+
+    SshFailures failures() {
+        return failures;
     }
 
     String destination() {

@@ -16,15 +16,16 @@ import java.util.regex.Pattern;
 
 /// Turns the debug log of a failed `ssh` into an exception. Only a silent machine gives a
 /// [ConnectException].
-record SshFailures(SshTarget target, String host, String specOption) {
-    SshFailures(SshTarget target) {
-        this(target, target.host(), "");
-    }
+record SshFailures(SshTarget target, String host, String specOption, Path knownHosts) {
 
     private static final String UNCHANGED = "The command did not run on the host.";
     private static final String UNKNOWN =
             "The command may have taken effect on the host, or may still do so. It is safe to run"
                     + " it again.";
+
+    /// A dead machine alternates between these, which must not look like a new problem.
+    private static final String NO_ANSWER = "connection timed out or no route to host";
+
     private static final Pattern CONNECT =
             Pattern.compile("(?m)^ssh: connect to host \\S+ port \\d+: (.*)");
     private static final Pattern SILENT =
@@ -34,16 +35,11 @@ record SshFailures(SshTarget target, String host, String specOption) {
     private static final Pattern RECORDED = Pattern.compile("Offending \\S+ key in (.*):(\\d+)");
     private static final Pattern KEY = Pattern.compile("\\s(AAAA[A-Za-z0-9+/]+=*)");
 
-    private static final Pattern FORWARD_ANSWERED =
-            Pattern.compile(
-                    "Remote protocol version|open failed: (?!connect failed: (No route to"
-                            + " host|Connection timed out))");
-
-    /// The machine has answered, or a jump host is involved, whose failure says nothing about the
-    /// machine.
+    /// The machine has answered.
     private static final Pattern NOT_SILENT =
             Pattern.compile(
-                    "Connection established|master session id|Executing proxy|Connection refused");
+                    "Connection established|master session id|Remote protocol version|Connection"
+                            + " refused");
 
     /// @param log the standard error of an ssh that exited before the script started
     IOException notStarted(String log) {
@@ -60,24 +56,25 @@ record SshFailures(SshTarget target, String host, String specOption) {
             return hostKey(log);
         }
         if (reason.contains("Permission denied (") || reason.contains("authentication failures")) {
+            var key = target.identityFile().filter(file -> !Files.isReadable(file));
             return failure(
                     ErrorCode.SSH_LOGIN_FAILED,
-                    reason,
+                    key.map("cannot read the identity file %s"::formatted).orElse(reason),
                     login()
                             + " true  # must work without a prompt; check ssh.user and"
                             + " ssh.identityFile in the spec");
         }
         if (isSilentBehindJumpHost(log)) {
-            return silent();
+            return silent("no answer through the jump host");
         }
         var connect = CONNECT.matcher(log);
         if (connect.find()) {
             reason = connect.group(1).strip().toLowerCase(Locale.ROOT);
             if (SILENT.matcher(reason).matches() && !NOT_SILENT.matcher(log).find()) {
-                return silent();
+                return silent(NO_ANSWER);
             }
         }
-        // With a jump host that is down, ssh waits for the server's banner.
+        // An overloaded sshd accepts the connection but sends no banner.
         return failure(
                 log.contains("banner exchange")
                         ? ErrorCode.SSH_LOGIN_TIMEOUT
@@ -89,7 +86,7 @@ record SshFailures(SshTarget target, String host, String specOption) {
     /// @param log the standard error of an ssh that had not started the script at the deadline
     IOException notStartedInTime(String log) {
         if (isSilentBehindJumpHost(log)) {
-            return silent();
+            return silent("no answer through the jump host");
         }
         var shared = log.contains("Trying existing master") && !log.contains("ontrol socket ");
         var waiting = shared || log.contains("Connecting to ");
@@ -98,14 +95,13 @@ record SshFailures(SshTarget target, String host, String specOption) {
                         Failure.HOST_ACCESS,
                         ErrorCode.SSH_LOGIN_TIMEOUT,
                         "the login did not finish in time")
-                : silent();
+                : silent(NO_ANSWER);
     }
 
-    /// Returns whether a working jump host was asked to connect to the machine and has had no
-    /// answer.
+    /// ssh does not tell a dead machine from a dead jump host. A replacement also needs the
+    /// confirmation of other servers, which a dead jump host prevents.
     private static boolean isSilentBehindJumpHost(String log) {
-        var asked = log.lastIndexOf("channel_connect_stdio_fwd: ");
-        return asked >= 0 && !FORWARD_ANSWERED.matcher(log.substring(asked)).find();
+        return log.contains("Executing proxy") && !NOT_SILENT.matcher(log).find();
     }
 
     SshException timedOut() {
@@ -126,13 +122,11 @@ record SshFailures(SshTarget target, String host, String specOption) {
                 "install the OpenSSH client (openssh-client)");
     }
 
-    /// A dead machine alternates between a timeout and "no route to host", which must not look like
-    /// a new problem.
-    private ConnectException silent() {
+    private ConnectException silent(String reason) {
         var error =
                 failure(
                                 ErrorCode.HOST_UNREACHABLE,
-                                "connection timed out or no route to host",
+                                reason,
                                 login() + " true\nthen run the same command again")
                         .error();
         var silent = new ConnectException(error.problem());
@@ -203,13 +197,17 @@ record SshFailures(SshTarget target, String host, String specOption) {
 
     /// Returns the command with which an operator can try the login.
     String login() {
-        return "ssh "
+        return "ssh -o GlobalKnownHostsFile="
+                + quoted(knownHosts)
+                + " "
                 + target.port().map(port -> "-p " + port + " ").orElse("")
-                + target.identityFile()
-                        .map(key -> "-i '" + key.toString().replace("'", "'\\''") + "' ")
-                        .orElse("")
+                + target.identityFile().map(key -> "-i " + quoted(key) + " ").orElse("")
                 + target.user().map(user -> user + "@").orElse("")
                 + target.host();
+    }
+
+    private static String quoted(Path file) {
+        return "'" + file.toString().replace("'", "'\\''") + "'";
     }
 
     private static String lastLine(String log) {

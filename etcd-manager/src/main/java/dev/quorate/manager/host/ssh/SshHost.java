@@ -447,7 +447,7 @@ public final class SshHost implements Hosts {
                 remedy);
     }
 
-    private static SshException unreadable(HostSpec host, String reason) {
+    private SshException unreadable(HostSpec host, String reason) {
         return failures(host)
                 .failure(ErrorCode.HOST_INSPECTION_FAILED, reason, sudo(host) + "systemctl status");
     }
@@ -464,12 +464,12 @@ public final class SshHost implements Hosts {
     }
 
     /// Returns the prefix with which an operator runs a command on the host.
-    private static String sudo(HostSpec host) {
+    private String sudo(HostSpec host) {
         return failures(host).login() + " sudo ";
     }
 
-    private static SshFailures failures(HostSpec host) {
-        return new SshFailures(host.ssh().orElseThrow());
+    private SshFailures failures(HostSpec host) {
+        return new SshConnection(host, owner.stateRoot()).failures();
     }
 
     /// Leaves out comments and indentation, because the remote shell reads the script one byte at a
