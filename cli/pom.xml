@@ -120,6 +120,28 @@
                 <artifactId>maven-antrun-plugin</artifactId>
                 <executions>
                     <execution>
+                        <!-- Installs zstd's native library beside the jar, in a directory named after "uname -m".
+                             zstd-jni would unpack it into /tmp, which may be mounted noexec. The old files are
+                             deleted and not overwritten, because a running daemon has them mapped. -->
+                        <id>native-libraries</id>
+                        <phase>package</phase>
+                        <goals>
+                            <goal>run</goal>
+                        </goals>
+                        <configuration>
+                            <target>
+                                <delete dir="${lib.directory}/native"/>
+                                <unzip src="${lib.directory}/quorate.jar" dest="${lib.directory}/native">
+                                    <patternset includes="linux/amd64/*.so,linux/aarch64/*.so"/>
+                                    <firstmatchmapper>
+                                        <globmapper from="linux/amd64/*" to="x86_64/*"/>
+                                        <globmapper from="linux/*" to="*"/>
+                                    </firstmatchmapper>
+                                </unzip>
+                            </target>
+                        </configuration>
+                    </execution>
+                    <execution>
                         <!-- Records when this build started. bin/quorate rebuilds if a source file is newer. -->
                         <id>stamp</id>
                         <phase>package</phase>

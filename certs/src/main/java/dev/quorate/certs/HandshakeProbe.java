@@ -3,6 +3,7 @@ package dev.quorate.certs;
 import dev.quorate.Text;
 
 import java.io.IOException;
+import java.net.Proxy;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -62,7 +63,7 @@ public final class HandshakeProbe {
 
     private HandshakeResult probe(String host, int port, Tls.Version version, long endNanos)
             throws InterruptedException {
-        var socket = new Socket();
+        var socket = new Socket(Proxy.NO_PROXY);
         var attempt =
                 new FutureTask<>(
                         () -> new HandshakeAttempt(keys, trusted, version).run(socket, host, port));

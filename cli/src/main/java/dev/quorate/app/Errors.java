@@ -15,7 +15,7 @@ import java.util.Objects;
 public final class Errors {
     private Errors() {}
 
-    public static OperatorException toOperatorException(Exception problem) {
+    public static OperatorException toOperatorException(Throwable problem) {
         return switch (problem) {
             case OperatorException known -> known;
             case InterruptedException interrupted ->
@@ -26,6 +26,25 @@ public final class Errors {
                             "Completed steps are kept. The operation stopped at a safe point.",
                             "run the same command to resume",
                             interrupted);
+            // An error is wrapped to pass it to another thread, or to picocli.
+            case RuntimeException _ when problem.getCause() instanceof Error error ->
+                    toOperatorException(error);
+            // After its first failure, the JVM reports only that the class is not initialized.
+            case LinkageError _
+                    when problem instanceof UnsatisfiedLinkError
+                            || problem.toString().contains("zstd") ->
+                    new OperatorException(
+                            Failure.FAILED,
+                            ErrorCode.NATIVE_LIBRARY_UNUSABLE,
+                            "cannot load the zstd library: "
+                                    + String.valueOf(problem.getMessage())
+                                            .lines()
+                                            .findFirst()
+                                            .orElse(""),
+                            "Backups cannot be written or read. Existing backups were not changed.",
+                            "reinstall Quorate, including lib/native\n"
+                                    + "quorate doctor  # checks the library",
+                            problem);
             // Directory streams wrap errors that occur during iteration.
             case UncheckedIOException wrapped ->
                     toOperatorException(Objects.requireNonNull(wrapped.getCause()));

@@ -1,8 +1,14 @@
 package dev.quorate.cli;
 
+import dev.quorate.Failure;
+import dev.quorate.Text;
+import dev.quorate.app.Errors;
 import dev.quorate.cli.command.Environment;
 
 import picocli.CommandLine;
+import picocli.CommandLine.ExecutionException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.RunLast;
 
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -16,8 +22,38 @@ public final class Main {
     @SuppressWarnings("SystemOut") // picocli's default writer does not report a closed pipe
     public static void main(String[] args) {
         useSimpleLogger();
+        Thread.setDefaultUncaughtExceptionHandler(Main::threadFailed);
         var out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         System.exit(commandLine(Environment.ofProcess(), args).setOut(out).execute(args));
+    }
+
+    /// Reports a thread's death in one line. An `Error` also ends the process, which would
+    /// otherwise hang or appear healthy without that thread. Shutdown hooks are skipped, because
+    /// the daemon's hook exits with code 0.
+    @SuppressWarnings("SystemOut") // logging may be what failed
+    private static void threadFailed(Thread thread, Throwable problem) {
+        try {
+            System.err.printf(
+                    "error: thread \"%s\" failed: %s%n",
+                    thread.getName(),
+                    Text.printable(Errors.toOperatorException(problem).problem()));
+        } finally {
+            if (problem instanceof Error) {
+                Runtime.getRuntime().halt(Failure.FAILED.exitCode());
+            }
+        }
+    }
+
+    /// Wraps an `Error`, because picocli passes only exceptions to the error handler.
+    private static int execute(ParseResult parsed) {
+        try {
+            return new RunLast().execute(parsed);
+        } catch (Error e) {
+            throw new ExecutionException(
+                    parsed.asCommandLineList().getLast(),
+                    e.toString(),
+                    new IllegalStateException(e));
+        }
     }
 
     /// Selects slf4j-simple, which starts faster than Logback. The daemon selects Logback instead.
@@ -35,6 +71,7 @@ public final class Main {
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setHelpSectionKeys(List.of("page"))
                 .setHelpSectionMap(Map.of("page", help -> new HelpPage(help.commandSpec()).text()))
+                .setExecutionStrategy(Main::execute)
                 .setExecutionExceptionHandler(failures)
                 .setParameterExceptionHandler(failures);
     }

@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.app.Errors;
 import dev.quorate.app.automation.ArchivingService;
 import dev.quorate.app.automation.ArchivingService.Session;
 import dev.quorate.app.automation.AutomationService;
@@ -96,7 +97,7 @@ final class ArchiveLoop implements Runnable {
             }
             failed(e.problem(), e);
         } catch (IOException | RuntimeException | Error e) {
-            failed(String.valueOf(e.getMessage()), e);
+            failed(Errors.toOperatorException(e).problem(), e);
         }
     }
 
@@ -137,7 +138,6 @@ final class ArchiveLoop implements Runnable {
             failure.set(e);
         } catch (Error e) {
             failure.set(new IllegalStateException(e));
-            throw e;
         }
     }
 
@@ -181,8 +181,9 @@ final class ArchiveLoop implements Runnable {
                     .addKeyValue("cluster", state.name())
                     .setCause(cause instanceof OperatorException ? null : cause)
                     .log("archiving failed, retrying: {}", problem);
-            archiving.recordFailure(problem);
         }
+        // Each attempt overwrites the heartbeat, so the failure is recorded every time.
+        archiving.recordFailure(problem);
         var _ = awaitStop(retry.next());
     }
 

@@ -14,7 +14,7 @@ public final class DaemonLog {
 
     /// Configures logging. Call it before any logger is created; a backend that is already active
     /// stays.
-    public static void configure(LogFormat format) {
+    public static void configure(LogFormat format, boolean stackTraces) {
         System.setProperty("slf4j.internal.verbosity", "WARN");
         System.setProperty("slf4j.provider", "ch.qos.logback.classic.spi.LogbackServiceProvider");
         if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
@@ -22,7 +22,7 @@ public final class DaemonLog {
         }
         // By default, logback writes everything to standard output.
         context.reset();
-        var lines = new LogLayout(format);
+        var lines = new LogLayout(format, stackTraces);
         lines.setContext(context);
         lines.start();
         var appender = new ConsoleAppender<ILoggingEvent>();

@@ -27,8 +27,10 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
     private static final Pattern PLAIN = Pattern.compile("[^\\s\"=\\p{Cntrl}]+");
 
     private final LogFormat format;
+    private final boolean stackTraces;
 
-    LogLayout(LogFormat format) {
+    LogLayout(LogFormat format, boolean stackTraces) {
+        this.stackTraces = stackTraces;
         this.format = format;
     }
 
@@ -54,7 +56,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         };
     }
 
-    private static String text(ILoggingEvent event) {
+    private String text(ILoggingEvent event) {
         var line =
                 new StringBuilder(
                         "%s %-5s %s".formatted(time(event), event.getLevel(), message(event)));
@@ -62,7 +64,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
                 .forEach((name, value) ->
                         line.append(' ').append(name).append('=').append(quoted(value)));
         if (event.getThrowableProxy() != null) {
-            line.append('\n').append(stack(event));
+            line.append(stackTraces ? "\n" + error(event) : " error=" + quoted(error(event)));
         }
         return line.toString();
     }
@@ -76,7 +78,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         return PLAIN.matcher(value).matches() ? value : JSON.writeValueAsString(value);
     }
 
-    private static Map<String, String> document(ILoggingEvent event) {
+    private Map<String, String> document(ILoggingEvent event) {
         var document = new LinkedHashMap<String, String>();
         document.put("time", time(event));
         document.put("level", event.getLevel().toString().toLowerCase(Locale.ROOT));
@@ -84,7 +86,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         fields(event).forEach(document::putIfAbsent);
         document.put("logger", event.getLoggerName());
         if (event.getThrowableProxy() != null) {
-            document.put("error", stack(event));
+            document.put("error", error(event));
         }
         return document;
     }
@@ -101,7 +103,10 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         return fields;
     }
 
-    private static String stack(ILoggingEvent event) {
-        return ThrowableProxyUtil.asString(event.getThrowableProxy()).stripTrailing();
+    private String error(ILoggingEvent event) {
+        var error = event.getThrowableProxy();
+        return stackTraces
+                ? ThrowableProxyUtil.asString(error).stripTrailing()
+                : error.getClassName() + ": " + error.getMessage();
     }
 }

@@ -33,7 +33,7 @@ class LogLayoutTest {
     @Test
     void textFormatHasTimeLevelMessageAndFields() {
         var line =
-                new LogLayout(LogFormat.TEXT)
+                new LogLayout(LogFormat.TEXT, false)
                         .line(
                                 event(
                                         "over: it\nwaits",
@@ -53,7 +53,7 @@ class LogLayoutTest {
         var event = event("it\nwaits", new KeyValuePair("cluster", "dev"));
         event.setThrowableProxy(new ThrowableProxy(new IllegalStateException("why")));
 
-        var line = new LogLayout(LogFormat.JSON).line(event);
+        var line = new LogLayout(LogFormat.JSON, false).line(event);
 
         assertThat(line).doesNotContain("\n");
         var document = new JsonMapper().readTree(line);
@@ -65,9 +65,20 @@ class LogLayoutTest {
     }
 
     @Test
+    void printsStackTraceOnlyIfVerbose() {
+        var event = event("failed");
+        event.setThrowableProxy(new ThrowableProxy(new StackOverflowError("too\ndeep")));
+        assertThat(new LogLayout(LogFormat.TEXT, false).line(event))
+                .endsWith("failed error=\"java.lang.StackOverflowError: too\\ndeep\"")
+                .hasLineCount(1);
+        assertThat(new LogLayout(LogFormat.TEXT, true).line(event)).contains("\tat dev.quorate.");
+    }
+
+    @Test
     void fieldsCannotOverrideStandardKeys() {
         var line =
-                new LogLayout(LogFormat.JSON).line(event("real", new KeyValuePair("message", "x")));
+                new LogLayout(LogFormat.JSON, false)
+                        .line(event("real", new KeyValuePair("message", "x")));
 
         assertThat(new JsonMapper().readTree(line).path("message").asString()).isEqualTo("real");
     }

@@ -78,6 +78,7 @@ final class ArchitectureRules {
                                     "backup.repository",
                                     "backup.foreign")),
                     entry("software.amazon.awssdk", List.of("backup.store.s3")),
+                    entry("org.apache.hc", List.of("backup.store.s3")),
                     entry("org.bouncycastle", List.of("certs")),
                     entry("com.github.luben.zstd", List.of("backup")),
                     entry(

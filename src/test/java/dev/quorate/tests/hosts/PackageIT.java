@@ -139,6 +139,7 @@ class PackageIT {
                 DebianPackage.install(host);
                 uploadEtcd(host);
                 host.upload(certificate.pemFile(), "/root/ca.crt");
+                host.succeed("mount -t tmpfs -o noexec tmpfs /tmp");
                 host.succeed("test ! -e /usr/lib/quorate/runtime/lib/security/cacerts");
                 var store = " --store s3://backups --s3-path-style --s3-endpoint " + s3.endpoint();
                 host.succeed(
@@ -180,7 +181,12 @@ class PackageIT {
                                 "credentials",
                                 "journalctl -u quorate");
 
-                var installed = host.run(KEYS + install + " --yes").expect(0);
+                var proxy =
+                        "https_proxy=http://127.0.0.1:1 NO_PROXY=%s "
+                                .formatted(hosts.bridgeAddress());
+                var installed = host.run(KEYS + proxy + install + " --yes").expect(0);
+                assertThat(host.succeed("cat /etc/quorate/store.env"))
+                        .contains("https_proxy=", "NO_PROXY=");
                 assertThat(host.succeed("stat -c %a /etc/quorate/store.env")).isEqualTo("600");
                 assertThat(
                                 installed.out()

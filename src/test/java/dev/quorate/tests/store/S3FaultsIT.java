@@ -96,7 +96,8 @@ class S3FaultsIT {
                         attempts,
                         attempt,
                         call,
-                        abandonedAfter);
+                        abandonedAfter,
+                        Optional.empty());
         return Stores.open(
                 new StoreAddress.S3("backups", "place-" + testNumber, options), settings);
     }
@@ -442,7 +443,8 @@ class S3FaultsIT {
                 new Action.Answer(
                         301, "PermanentRedirect", List.of("x-amz-bucket-region: eu-west-3")));
 
-        assertFails(() -> open().list(""), ErrorCode.STORE_REGION_WRONG, "--s3-region eu-west-3");
+        assertFails(
+                () -> open().list(""), ErrorCode.STORE_REGION_WRONG, "--s3-region to eu-west-3");
     }
 
     @Test

@@ -51,7 +51,8 @@ class S3StoreIT implements StoreContract {
                 5,
                 Duration.ofSeconds(30),
                 Duration.ofMinutes(1),
-                Duration.ofHours(24));
+                Duration.ofHours(24),
+                Optional.empty());
     }
 
     @Override

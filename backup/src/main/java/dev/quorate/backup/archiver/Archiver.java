@@ -169,7 +169,6 @@ public final class Archiver {
                 // For example, direct memory is exhausted. The main loop must learn that this
                 // thread died.
                 progress.fail(new IllegalStateException(wrong));
-                throw wrong;
             }
         });
     }

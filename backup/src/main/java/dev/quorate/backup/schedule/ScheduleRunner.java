@@ -123,8 +123,8 @@ public final class ScheduleRunner {
                 throw problem;
             }
             return run;
-        } catch (RuntimeException unexpected) {
-            // Record the failure for operators, and rethrow it so that the stack trace is logged.
+        } catch (RuntimeException | LinkageError | VirtualMachineError unexpected) {
+            // Record the failure for operators, and rethrow it so that it is logged.
             end(lock, due, started, before, failed(unexpected));
             throw unexpected;
         }
@@ -138,11 +138,13 @@ public final class ScheduleRunner {
                 : before.warning(slot, now, outcome.message(), outcome.remedy());
     }
 
-    private static OperatorException failed(Exception problem) {
+    private static OperatorException failed(Throwable problem) {
         return new OperatorException(
                 Failure.FAILED,
                 ErrorCode.FAILED,
-                String.valueOf(problem.getMessage()),
+                problem instanceof Error
+                        ? problem.toString()
+                        : String.valueOf(problem.getMessage()),
                 "Existing backups were not changed.",
                 "",
                 problem);

@@ -3,6 +3,7 @@ package dev.quorate.backup.store;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -31,6 +32,17 @@ public interface BackupStore extends AutoCloseable {
     /// @param folder empty, or a key followed by a slash, so that `prod/` does not match
     ///   `prod-two/`
     Stream<StoredObject> list(String folder) throws IOException;
+
+    /// Lists the names of the top-level folders.
+    default List<String> folders() throws IOException {
+        try (var objects = list("")) {
+            return objects.map(object -> object.key().text().split("/", 2))
+                    .filter(parts -> parts.length == 2)
+                    .map(parts -> parts[0])
+                    .distinct()
+                    .toList();
+        }
+    }
 
     /// Looks up one object. Returns empty only if it is known to be absent, and throws if that is
     /// uncertain.

@@ -17,6 +17,7 @@ import java.util.Optional;
 /// @param callTimeout for one call, including all attempts
 /// @param abandonedAfter the age at which a partial write counts as abandoned and is deleted; must
 ///   be much longer than any active upload
+/// @param specOf the cluster whose spec holds the store's address; empty if flags gave the address
 public record StoreSettings(
         Optional<S3Keys> keys,
         int partBytes,
@@ -24,7 +25,8 @@ public record StoreSettings(
         int attempts,
         Duration attemptTimeout,
         Duration callTimeout,
-        Duration abandonedAfter) {
+        Duration abandonedAfter,
+        Optional<String> specOf) {
     public static final int PART_BYTES_MIN = 5 << 20;
 
     public static final StoreSettings DEFAULT =
@@ -35,7 +37,8 @@ public record StoreSettings(
                     5,
                     Duration.ofSeconds(30),
                     Duration.ofMinutes(5),
-                    Duration.ofHours(24));
+                    Duration.ofHours(24),
+                    Optional.empty());
 
     public StoreSettings {
         if (partBytes < PART_BYTES_MIN || partsInFlight < 1 || attempts < 1) {
@@ -51,12 +54,26 @@ public record StoreSettings(
                 attempts,
                 attemptTimeout,
                 callTimeout,
-                abandonedAfter);
+                abandonedAfter,
+                specOf);
+    }
+
+    /// Returns a copy whose errors refer to the spec of this cluster instead of flags.
+    public StoreSettings fromSpecOf(String cluster) {
+        return new StoreSettings(
+                keys,
+                partBytes,
+                partsInFlight,
+                attempts,
+                attemptTimeout,
+                callTimeout,
+                abandonedAfter,
+                Optional.of(cluster));
     }
 
     /// Returns a copy that makes up to `tries` attempts per call within `timeout`.
     public StoreSettings withRetries(int tries, Duration timeout) {
         return new StoreSettings(
-                keys, partBytes, partsInFlight, tries, timeout, timeout, abandonedAfter);
+                keys, partBytes, partsInFlight, tries, timeout, timeout, abandonedAfter, specOf);
     }
 }

@@ -381,6 +381,14 @@ public interface StoreContract {
     /// By name alone a directory would sort before its siblings, but keys sort by the slash and
     /// what follows.
     @Test
+    default void listsTopLevelFolders() throws Exception {
+        try (var store = open()) {
+            putAll(store, List.of("dev/a/b", "dev/c", "prod/a", "loose"));
+            assertThat(store.folders()).containsExactly("dev", "prod");
+        }
+    }
+
+    @Test
     default void ordersByFullKey() throws Exception {
         try (var store = open()) {
             var expected = List.of("a-b/x", "a.json", "a/b-c", "a/b/y", "a/b0", "a0", "b");

@@ -151,7 +151,7 @@ public record AutomationService(
             store.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             return new StoreProbeResult(Optional.empty(), store.store().clockAhead());
-        } catch (OperatorException | IOException e) {
+        } catch (IOException | RuntimeException | Error e) {
             LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
             return StoreProbeResult.unreachable(Errors.toOperatorException(e).problem());
         }

@@ -11,6 +11,7 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.inspect.KeyHistory;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
@@ -30,7 +31,6 @@ import dev.quorate.manager.state.file.StateDirectory;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.util.Optional;
@@ -96,11 +96,7 @@ public record BackupScope(
     private static BackupScope at(
             StateDirectory stateDirectory, Cluster cluster, Optional<StoreAddress> given)
             throws IOException {
-        var opened =
-                ClusterStore.open(
-                        stateDirectory,
-                        cluster,
-                        given.orElseGet(() -> address(stateDirectory, cluster)));
+        var opened = ClusterStore.open(stateDirectory, cluster, given);
         return new BackupScope(
                 opened.address(),
                 opened.store(),
@@ -109,14 +105,6 @@ public record BackupScope(
                 Optional.of(cluster.pki().signer().verifyingKey()),
                 stateDirectory,
                 AgeIdentities.NONE);
-    }
-
-    private static StoreAddress address(StateDirectory stateDirectory, Cluster cluster) {
-        try {
-            return ClusterStore.address(stateDirectory, cluster);
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
-        }
     }
 
     private static BackupScope openStoreOnly(
@@ -144,7 +132,8 @@ public record BackupScope(
     }
 
     private static OperatorException unknown(
-            StateDirectory stateDirectory, String name, Optional<StoreAddress> given) {
+            StateDirectory stateDirectory, String name, Optional<StoreAddress> given)
+            throws IOException {
         return new OperatorException(
                 Failure.NOT_FOUND,
                 ErrorCode.NO_SUCH_CLUSTER,
@@ -155,7 +144,12 @@ public record BackupScope(
                                 given.map(address -> " or in " + address).orElse("")),
                 "Nothing was changed.",
                 given.isPresent()
-                        ? "pass the name of a top-level folder of the store with -c"
+                        ? stateDirectory.clusters().isEmpty()
+                                ? "quorate backup list%s  # lists the clusters in the store"
+                                        .formatted(
+                                                ShellText.arguments(
+                                                        ClusterStore.arguments(given.get())))
+                                : "pass the name of a top-level folder of the store with -c"
                         : "quorate cluster list\n"
                                 + "if the cluster exists only in a backup store, add --store"
                                 + " s3://BUCKET/PREFIX");
@@ -179,7 +173,8 @@ public record BackupScope(
 
     /// Returns whether this is the cluster's configured store.
     public boolean isConfiguredStore() throws IOException {
-        return cluster.isPresent() && address.equals(address(stateDirectory, cluster.get()));
+        return cluster.isPresent()
+                && address.equals(ClusterStore.address(stateDirectory, cluster.get()));
     }
 
     /// Returns whether the cluster is in the state directory and has not been destroyed.

@@ -14,6 +14,7 @@ import dev.quorate.manager.state.file.StateDirectory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// The open backup store of a cluster: the one in its spec, or the default store in the state
 /// directory.
@@ -22,21 +23,27 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     /// Opens the cluster's configured store.
     public static ClusterStore open(StateDirectory stateDirectory, Cluster cluster)
             throws IOException {
-        return open(stateDirectory, cluster, address(stateDirectory, cluster));
+        return open(stateDirectory, cluster, Optional.empty());
     }
 
     /// Opens a store.
     ///
+    /// @param given overrides the store in the spec
     /// @throws dev.quorate.OperatorException if the folder of earlier backups is missing. The disk
     ///   may be unmounted, which must not be mistaken for a new store.
     public static ClusterStore open(
-            StateDirectory stateDirectory, Cluster cluster, StoreAddress address)
+            StateDirectory stateDirectory, Cluster cluster, Optional<StoreAddress> given)
             throws IOException {
+        var address = given.isPresent() ? given.get() : address(stateDirectory, cluster);
         LatestBackup.requireFolder(cluster.state(), address);
         var store =
                 address.equals(new StoreAddress.Directory(stateDirectory.store()))
                         ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
-                        : Stores.open(address);
+                        : Stores.open(
+                                address,
+                                given.isPresent()
+                                        ? StoreSettings.DEFAULT
+                                        : StoreSettings.DEFAULT.fromSpecOf(cluster.name()));
         return new ClusterStore(address, store, BackupRepository.open(store, cluster.name()));
     }
 

@@ -2,6 +2,8 @@ package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
+import dev.quorate.app.Errors;
+import dev.quorate.backup.format.CompressionLibrary;
 import dev.quorate.manager.spec.local.PortChooser;
 
 import java.io.IOException;
@@ -44,6 +46,7 @@ public record Doctor(AppContext app) {
                 Thresholds.java(
                         version.feature(),
                         "%s, %s".formatted(version, System.getProperty("java.vendor"))));
+        results.add(nativeLibrary());
         results.add(EtcdCheck.run(releases));
         results.addAll(new StateDirectoryCheck(app.stateRoot(), app.clock()).run());
         results.add(freePorts(ports));
@@ -52,6 +55,20 @@ public record Doctor(AppContext app) {
                 Thresholds.programs(
                         PROGRAMS, PROGRAMS.stream().filter(name -> !present(name)).toList()));
         return new Report(results, CheckStatus.worst(results));
+    }
+
+    private static CheckResult nativeLibrary() {
+        try {
+            return CheckResult.ok("native library", CompressionLibrary.load(), "loads");
+        } catch (LinkageError e) {
+            var failure = Errors.toOperatorException(e);
+            return new CheckResult(
+                    "native library",
+                    CheckStatus.FAILED,
+                    failure.problem(),
+                    "loads",
+                    failure.remedy().lines().findFirst().orElseThrow());
+        }
     }
 
     private static CheckResult freePorts(PortChooser ports) throws IOException {

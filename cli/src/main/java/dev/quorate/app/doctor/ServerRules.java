@@ -13,6 +13,7 @@ import dev.quorate.manager.release.Platform;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -193,7 +194,7 @@ record ServerRules(
     private CheckResult clientPort() {
         var port = server.host().clientPort();
         var error = "";
-        try (var socket = new Socket()) {
+        try (var socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(
                     new InetSocketAddress(server.host().address(), port), CONNECT_TIMEOUT_MILLIS);
         } catch (IOException e) {

@@ -53,7 +53,7 @@ public record DaemonInstaller(AppContext app) {
             String unit) {}
 
     /// @param arguments the options of `daemon run`
-    /// @param copyCredentials whether to copy `AWS_*` variables if a cluster uses S3
+    /// @param copyCredentials whether to copy the `AWS_*` and proxy variables if a cluster uses S3
     public Plan plan(List<String> arguments, boolean copyCredentials) throws IOException {
         var root = app.stateRoot();
         var user = Files.exists(root) ? Files.getOwner(root).getName() : app.machine().userName();
@@ -92,9 +92,13 @@ public record DaemonInstaller(AppContext app) {
 
     private SortedMap<String, String> awsVariables() {
         var variables = new TreeMap<>(app.variables());
+        // An empty proxy variable is copied too, because it turns the proxy off.
         variables
                 .entrySet()
-                .removeIf(each -> !each.getKey().matches("AWS_\\w+") || each.getValue().isEmpty());
+                .removeIf(each ->
+                        !each.getKey().matches("(?i)(https?|no)_proxy")
+                                && (!each.getKey().matches("AWS_\\w+")
+                                        || each.getValue().isEmpty()));
         return variables;
     }
 

@@ -85,13 +85,16 @@ final class UnitFiles {
     }
 
     /// Adds variables to the lines of a credentials file, in a form that systemd and a shell both
-    /// read. A new access key also removes the previous key's session token.
+    /// read. A new access key also removes the previous key's session token, and `HTTPS_PROXY` also
+    /// replaces `https_proxy`, which would take precedence.
     static String credentials(List<String> existing, Map<String, String> variables) {
         variables.forEach((name, value) -> requireOneLine(value, name));
         var newKey = variables.containsKey("AWS_ACCESS_KEY_ID");
         var kept =
                 existing.stream()
-                        .filter(line -> !variables.containsKey(line.split("=", 2)[0]))
+                        .filter(line ->
+                                variables.keySet().stream()
+                                        .noneMatch(line.split("=", 2)[0]::equalsIgnoreCase))
                         .filter(line -> !(newKey && line.startsWith("AWS_SESSION_TOKEN=")));
         var added =
                 variables.entrySet().stream()

@@ -27,7 +27,7 @@ import java.util.List;
         description = {
             "Install and start the daemon as a systemd service",
             "Writes /etc/systemd/system/quorate.service, which runs as the owner of the state"
-                + " directory. If a cluster uses S3, also copies the AWS_* environment variables to"
+                + " directory. If a cluster uses S3, also copies the AWS_* and proxy variables to"
                 + " /etc/quorate/store.env (mode 0600). Succeeds only when the running daemon has"
                 + " reached each cluster and its backup store.",
             "Needs root. Run it again to change the options or the credentials; local members keep"
@@ -47,9 +47,7 @@ public final class DaemonInstallCommand extends BaseCommand {
                     "Address for /metrics, /healthz and /readyz, or off (default: 127.0.0.1:7380).")
     private @Nullable ListenAddress listen;
 
-    @Option(
-            names = "--no-credentials",
-            description = "Do not copy the AWS_* environment variables.")
+    @Option(names = "--no-credentials", description = "Do not copy the AWS_* and proxy variables.")
     private boolean noCredentials;
 
     @Mixin private IdentityOption identity;

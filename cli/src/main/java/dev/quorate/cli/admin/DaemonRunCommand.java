@@ -65,7 +65,7 @@ public final class DaemonRunCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var identities = identity.identities();
-        DaemonLog.configure(logFormat);
+        DaemonLog.configure(logFormat, spec.findOption("--verbose").<Boolean>getValue());
         var terminal = terminal();
         var home = app().stateDirectory();
         ClusterReconciler.Binaries binaries = version -> app().binaries(version, terminal);

@@ -45,7 +45,9 @@ public final class EtcdctlCommand extends BaseCommand {
             command.add(binaries.verified(EtcdBinary.ETCDCTL).toString());
             command.addAll(arguments);
             etcdctl = new ProcessBuilder(command).inheritIO();
-            etcdctl.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
+            etcdctl.environment()
+                    .keySet()
+                    .removeIf(name -> name.matches("ETCDCTL_.*|(?i)https?_proxy"));
             etcdctl.environment().putAll(new ClusterService(app()).etcdctlVariables(cluster));
         }
         // etcdctl refuses a flag that is also set in the environment.

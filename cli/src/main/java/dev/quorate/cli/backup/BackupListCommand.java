@@ -1,13 +1,19 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.StoredCluster;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
+import dev.quorate.cli.output.Table;
 
 import picocli.CommandLine.Command;
 
 import java.io.IOException;
+import java.util.List;
 
 /// Lists the backups in a store.
 @Command(
@@ -16,10 +22,11 @@ import java.io.IOException;
         description = {
             "List backups, oldest first",
             "Also works for a destroyed cluster, and for a cluster that exists only in the backup"
-                    + " store."
+                    + " store. If no cluster is selected, lists the clusters in --store."
         },
         footer = {
             "  quorate backup list -c prod",
+            "  quorate backup list --store s3://etcd-backups",
             "  quorate backup list -c prod --store s3://etcd-backups -o wide"
         })
 public final class BackupListCommand extends RepositoryCommand {
@@ -41,6 +48,31 @@ public final class BackupListCommand extends RepositoryCommand {
                                 + " no manifest: a backup is in progress or was interrupted.");
             }
             return catalog.unreadable().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+        } catch (OperatorException e) {
+            var address = store.address(spec.commandLine());
+            if (address.isEmpty()
+                    || (e.code() != ErrorCode.NO_CLUSTER
+                            && e.code() != ErrorCode.AMBIGUOUS_CLUSTER)) {
+                throw e;
+            }
+            terminal.print(
+                    new Items<>(StoredCluster.in(address.get())),
+                    output.format,
+                    found -> printClusters(found.items()));
+            return ExitCode.DONE;
+        }
+    }
+
+    private void printClusters(List<StoredCluster> clusters) {
+        var table = new Table("CLUSTER", "BACKUPS", "NEWEST");
+        clusters.forEach(cluster ->
+                table.row(
+                        cluster.name(),
+                        Integer.toString(cluster.backups()),
+                        cluster.newest().map(Text::time).orElse("-")));
+        terminal().data(table, "No clusters found.");
+        if (!clusters.isEmpty()) {
+            suggest("quorate backup list -c " + clusters.getFirst().name());
         }
     }
 

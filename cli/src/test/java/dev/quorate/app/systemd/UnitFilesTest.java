@@ -47,6 +47,11 @@ class UnitFilesTest {
 
         assertThat(UnitFiles.credentials(existing, Map.of("AWS_ACCESS_KEY_ID", "new")).lines())
                 .containsExactly("AWS_REGION=eu-west-1", "AWS_ACCESS_KEY_ID=\"new\"");
+        assertThat(
+                        UnitFiles.credentials(
+                                        List.of("https_proxy=old"), Map.of("HTTPS_PROXY", "new"))
+                                .lines())
+                .containsExactly("HTTPS_PROXY=\"new\"");
         assertThat(UnitFiles.credentials(existing, Map.of("AWS_PROFILE", "p")).lines())
                 .containsAll(existing);
     }

@@ -26,6 +26,7 @@ class DoctorCommandTest {
                 .containsExactly(
                         "CHECK",
                         "java",
+                        "native library",
                         "etcd",
                         "state directory",
                         "disk space",

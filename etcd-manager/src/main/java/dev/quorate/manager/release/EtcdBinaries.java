@@ -7,6 +7,7 @@ import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -95,7 +96,21 @@ public record EtcdBinaries(
                     "The binary was not started.",
                     remedy());
         }
+        if (!Files.isExecutable(file)) {
+            throw notExecutable(file);
+        }
         return file;
+    }
+
+    /// Returns the error for a binary, or a directory for binaries, that the system refuses to run.
+    public static OperatorException notExecutable(Path path) {
+        return new OperatorException(
+                Failure.HOST_ACCESS,
+                ErrorCode.ETCD_BINARY_NOT_EXECUTABLE,
+                "cannot run etcd from %s: permission denied; the file system may be mounted noexec"
+                        .formatted(path),
+                "Nothing was installed or started.",
+                "set QUORATE_CACHE or QUORATE_ETCD_BIN to another file system");
     }
 
     /// Checks all binaries.

@@ -41,14 +41,16 @@ final class DirectoryFailures {
                     ErrorCode.STORE_FULL,
                     "cannot write to %s: no space left on device, or disk quota exceeded"
                             .formatted(root),
-                    "free up space, or choose another backup store with --store",
+                    "free up space, or choose another backup store in spec.backup.store or with"
+                            + " --store",
                     e);
         }
         if (reason.contains("Read-only file system")) {
             return failure(
                     ErrorCode.STORE_READ_ONLY,
                     "cannot write to %s: read-only file system".formatted(root),
-                    "remount it read-write, or choose another backup store with --store",
+                    "remount it read-write, or choose another backup store in spec.backup.store or"
+                            + " with --store",
                     e);
         }
         return failure(

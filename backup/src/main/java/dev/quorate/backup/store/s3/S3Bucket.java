@@ -24,7 +24,6 @@ import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -55,17 +54,17 @@ final class S3Bucket implements AutoCloseable {
     private final String prefix;
     private final StoreSettings settings;
     private final S3Failures failures;
-    private final StoreAddress.S3 address;
+    private final S3Connection connection;
     private final ReentrantLock lock = new ReentrantLock();
     private Optional<S3Client> completionClient = Optional.empty();
 
     S3Bucket(StoreAddress.S3 address, StoreSettings settings) {
-        this.client = S3Connection.open(address, settings);
-        this.address = address;
+        this.connection = new S3Connection(address, settings);
+        this.client = connection.open();
         this.bucket = address.bucket();
         this.prefix = address.prefix().isEmpty() ? "" : address.prefix() + "/";
         this.settings = settings;
-        this.failures = new S3Failures(address, Clock.systemUTC());
+        this.failures = connection.failures();
     }
 
     /// Lists one page of at most `keysMax` objects under a folder.
@@ -80,6 +79,21 @@ final class S3Bucket implements AutoCloseable {
                                         .prefix(prefix + folder)
                                         .continuationToken(continuation)
                                         .maxKeys(keysMax)));
+    }
+
+    /// Lists the top-level folders without the objects in them.
+    List<String> folders() throws IOException {
+        return call(
+                S3Operation.LIST,
+                "",
+                () ->
+                        client
+                                .listObjectsV2Paginator(request ->
+                                        request.bucket(bucket).prefix(prefix).delimiter("/"))
+                                .commonPrefixes()
+                                .stream()
+                                .map(folder -> relative(folder.prefix()).replace("/", ""))
+                                .toList());
     }
 
     /// Removes the prefix from a listed key.
@@ -218,7 +232,7 @@ final class S3Bucket implements AutoCloseable {
         lock.lock();
         try {
             if (completionClient.isEmpty()) {
-                completionClient = Optional.of(S3Connection.openForCompletion(address, settings));
+                completionClient = Optional.of(connection.openForCompletion());
             }
             return completionClient.get();
         } finally {
@@ -263,8 +277,7 @@ final class S3Bucket implements AutoCloseable {
 
     @Override
     public void close() {
-        client.close();
-        completionClient.ifPresent(S3Client::close);
+        connection.close();
     }
 
     private WriteOutcome write(String name, boolean ifAbsent, Runnable write) throws IOException {

@@ -4,27 +4,30 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.s3.S3Settings.Setting;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.client.config.ClientOverrideConfiguration;
+import software.amazon.awssdk.core.exception.AbortedException;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
+import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProvider;
-import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
 import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
-import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.sts.StsClient;
+import software.amazon.awssdk.utils.Lazy;
+import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,14 +36,17 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
-/// Builds S3 clients from a store address.
-final class S3Connection {
+/// Builds the S3 clients of one store. They share their credentials.
+final class S3Connection implements AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
     /// Effectively no socket timeout; the call timeout expires much earlier.
@@ -49,36 +55,107 @@ final class S3Connection {
     /// Additional connections for listings and downloads during an upload.
     private static final int CONNECTIONS_EXTRA = 28;
 
-    private S3Connection() {}
+    private final S3Settings settings;
+    private final Region region;
+    private final S3Failures failures;
+    private final ProxyRoutes routes = new ProxyRoutes(System.getenv());
+    private final ProxyRoutes stsRoutes = new ProxyRoutes(System.getenv());
+    private final Queue<SdkAutoCloseable> opened = new ConcurrentLinkedQueue<>();
+    private final Lazy<AwsCredentialsProvider> credentials;
+
+    S3Connection(StoreAddress.S3 address, StoreSettings store) {
+        this.settings = new S3Settings(address, store, System.getenv(), profiles());
+        this.region = region(settings);
+        var source = new S3Credentials(settings, this);
+        this.credentials = new Lazy<>(source::open);
+        this.failures = new S3Failures(settings, source.origin(), routes, Clock.systemUTC());
+    }
+
+    private static ProfileFile profiles() {
+        try {
+            return ProfileFile.defaultProfileFile();
+        } catch (RuntimeException e) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.STORE_CREDENTIALS_FAILED,
+                    "cannot read the AWS profiles: " + e.getMessage(),
+                    "Nothing was read or written.",
+                    "correct ~/.aws/config and ~/.aws/credentials, or the files in AWS_CONFIG_FILE"
+                            + " and AWS_SHARED_CREDENTIALS_FILE",
+                    e);
+        }
+    }
+
+    S3Failures failures() {
+        return failures;
+    }
 
     /// Opens a client for calls that respond promptly or transfer data continuously.
-    static S3Client open(StoreAddress.S3 address, StoreSettings settings) {
-        return client(address, settings, settings.attemptTimeout());
+    S3Client open() {
+        return client(settings.store().attemptTimeout());
     }
 
     /// Opens a client for completing multipart uploads. Some servers copy the parts and send
     /// nothing for a long time. A retry after a short socket timeout would collide with the first
     /// attempt.
-    static S3Client openForCompletion(StoreAddress.S3 address, StoreSettings settings) {
-        return client(address, settings, SOCKET_TIMEOUT_MAX);
+    S3Client openForCompletion() {
+        return client(SOCKET_TIMEOUT_MAX);
     }
 
-    private static S3Client client(
-            StoreAddress.S3 address, StoreSettings settings, Duration socketTimeout) {
+    private S3Client client(Duration socketTimeout) {
+        var options = settings.address().options();
         var builder =
                 S3Client.builder()
-                        .region(region(address))
-                        .credentialsProvider(credentials(settings))
-                        .forcePathStyle(address.options().pathStyle())
+                        .region(region)
+                        .credentialsProvider(this::resolveCredentials)
+                        .forcePathStyle(options.pathStyle())
                         // Many servers reject the chunk framing of trailing checksums, or store it
                         // as data.
                         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                         .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-                        .httpClientBuilder(httpClient(address, settings, socketTimeout))
-                        .overrideConfiguration(timeouts(settings));
-        address.options().endpoint().ifPresent(builder::endpointOverride);
-        return builder.build();
+                        .httpClientBuilder(
+                                httpClient(
+                                        routes,
+                                        socketTimeout,
+                                        !settings.plaintext() || options.caFile().isPresent()))
+                        .overrideConfiguration(timeouts(settings.store()));
+        options.endpoint().ifPresent(builder::endpointOverride);
+        var client = builder.build();
+        opened.add(client);
+        return client;
+    }
+
+    /// Opens an STS client with the proxies and CAs of the store.
+    StsClient sts(AwsCredentialsProvider signer) {
+        var client =
+                StsClient.builder()
+                        .region(region)
+                        .credentialsProvider(signer)
+                        .httpClientBuilder(
+                                httpClient(stsRoutes, settings.store().attemptTimeout(), true))
+                        .overrideConfiguration(timeouts(settings.store()))
+                        .build();
+        opened.add(client);
+        return client;
+    }
+
+    private AwsCredentials resolveCredentials() {
+        try {
+            return credentials.getValue().resolveCredentials();
+        } catch (OperatorException | AbortedException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            throw failures.ofCredentials(e, stsRoutes);
+        }
+    }
+
+    @Override
+    public void close() {
+        opened.forEach(SdkAutoCloseable::close);
+        if (credentials.hasValue()) {
+            credentials.close();
+        }
     }
 
     private static ClientOverrideConfiguration timeouts(StoreSettings settings) {
@@ -86,14 +163,7 @@ final class S3Connection {
                 .apiCallAttemptTimeout(settings.attemptTimeout())
                 .apiCallTimeout(settings.callTimeout())
                 .retryStrategy(
-                        software
-                                .amazon
-                                .awssdk
-                                .awscore
-                                .retry
-                                .AwsRetryStrategy
-                                .standardRetryStrategy()
-                                .toBuilder()
+                        AwsRetryStrategy.standardRetryStrategy().toBuilder()
                                 .maxAttempts(settings.attempts())
                                 .build())
                 .build();
@@ -101,18 +171,23 @@ final class S3Connection {
 
     /// Returns a builder, because the S3 client closes only an HTTP client that it has built
     /// itself.
-    private static Apache5HttpClient.Builder httpClient(
-            StoreAddress.S3 address, StoreSettings settings, Duration socketTimeout) {
+    private Apache5HttpClient.Builder httpClient(
+            ProxyRoutes proxies, Duration socketTimeout, boolean tls) {
         var builder =
                 Apache5HttpClient.builder()
                         .connectionTimeout(CONNECT_TIMEOUT)
                         .socketTimeout(socketTimeout)
-                        .maxConnections(settings.partsInFlight() + CONNECTIONS_EXTRA);
-        var options = address.options();
-        if (options.caFile().isPresent()
-                || options.endpoint().filter(url -> "http".equals(url.getScheme())).isEmpty()) {
+                        .maxConnections(settings.store().partsInFlight() + CONNECTIONS_EXTRA)
+                        .proxyConfiguration(
+                                ProxyConfiguration.builder()
+                                        .useEnvironmentVariableValues(false)
+                                        .useSystemPropertyValues(false)
+                                        .build())
+                        .httpRoutePlanner(proxies)
+                        .credentialsProvider((challenger, _) -> proxies.login(challenger));
+        if (tls) {
             var trusted =
-                    options.caFile()
+                    settings.caFile()
                             .map(S3Connection::trustManagers)
                             .orElseGet(S3Connection::systemTrust);
             builder.tlsTrustManagersProvider(() -> trusted);
@@ -128,36 +203,19 @@ final class S3Connection {
         }
     }
 
-    private static AwsCredentialsProvider credentials(StoreSettings settings) {
-        return settings.keys()
-                .<AwsCredentialsProvider>map(keys ->
-                        StaticCredentialsProvider.create(
-                                AwsBasicCredentials.create(
-                                        keys.accessKeyId(), keys.secretAccessKey())))
-                .orElseGet(() -> DefaultCredentialsProvider.builder().build());
-    }
-
     /// Self-hosted servers usually ignore the region, so it is optional with a custom endpoint.
-    private static Region region(StoreAddress.S3 address) {
-        var options = address.options();
-        if (options.region().isPresent()) {
-            return Region.of(options.region().get());
-        }
-        if (options.endpoint().isPresent()) {
-            return found(
-                            new AwsRegionProviderChain(
-                                    new SystemSettingsRegionProvider(),
-                                    new AwsProfileRegionProvider()))
-                    .orElse(Region.US_EAST_1);
-        }
-        return found(new DefaultAwsRegionProviderChain())
+    private static Region region(S3Settings settings) {
+        return settings.region()
+                .map(region -> Region.of(region.value()))
+                .or(() -> settings.endpoint().map(_ -> Region.US_EAST_1))
+                .or(() -> found(new DefaultAwsRegionProviderChain()))
                 .orElseThrow(() ->
                         new OperatorException(
                                 Failure.BAD_INPUT,
                                 ErrorCode.STORE_REGION_MISSING,
-                                "cannot determine the region of %s".formatted(address),
+                                "cannot determine the region of %s".formatted(settings.address()),
                                 "Nothing was read or written.",
-                                "set --s3-region or AWS_REGION"));
+                                "set %s or AWS_REGION".formatted(settings.regionOrigin())));
     }
 
     private static Optional<Region> found(AwsRegionProvider provider) {
@@ -168,8 +226,8 @@ final class S3Connection {
         }
     }
 
-    private static TrustManager[] trustManagers(Path caFile) {
-        try (var in = Files.newInputStream(caFile)) {
+    private static TrustManager[] trustManagers(Setting caFile) {
+        try (var in = Files.newInputStream(Path.of(caFile.value()))) {
             var store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
             for (var certificate :
@@ -190,13 +248,15 @@ final class S3Connection {
         }
     }
 
-    private static OperatorException unreadable(Path file, String why, @Nullable Throwable cause) {
+    private static OperatorException unreadable(
+            Setting file, String why, @Nullable Throwable cause) {
         return new OperatorException(
                 Failure.BAD_INPUT,
                 ErrorCode.STORE_CA_UNREADABLE,
-                "cannot use the CA file %s: %s".formatted(file, why),
+                "cannot use the CA file %s: %s".formatted(file.value(), why),
                 "Nothing was read or written.",
-                "set --s3-ca to the PEM file of the CA that signed the server's certificate",
+                "set %s to the PEM file of the CA that signed the server's certificate"
+                        .formatted(file.origin()),
                 cause);
     }
 }

@@ -6,12 +6,16 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.spec.value.StoreAddress;
 
+import org.apache.hc.client5.http.ConnectTimeoutException;
+
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
 
+import java.io.IOException;
 import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.time.Clock;
@@ -38,21 +42,103 @@ final class S3Failures {
             "The object may or may not have been written. It is safe to run the command again.";
 
     private final StoreAddress.S3 address;
+    private final S3Settings settings;
+    private final Optional<String> credentials;
+    private final ProxyRoutes routes;
     private final Clock clock;
 
-    S3Failures(StoreAddress.S3 address, Clock clock) {
-        this.address = address;
+    /// @param credentials the name of the configured source of credentials
+    S3Failures(S3Settings settings, Optional<String> credentials, ProxyRoutes routes, Clock clock) {
+        this.address = settings.address();
+        this.settings = settings;
+        this.credentials = credentials;
+        this.routes = routes;
         this.clock = clock;
     }
 
     /// @param key the full key in the bucket, or the listed prefix
     OperatorException of(SdkException e, S3Operation operation, String key) {
+        var proxy = ofProxy(e, routes, server());
+        if (proxy.isPresent()) {
+            return proxy.get();
+        }
         return switch (e) {
             case AwsServiceException response -> fromResponse(response, operation, key);
             case ApiCallTimeoutException _, ApiCallAttemptTimeoutException _ ->
                     timedOut(e, operation);
             default -> withoutResponse(e, operation);
         };
+    }
+
+    /// Translates a failure of the source of credentials.
+    ///
+    /// @param stsRoutes the routes of the requests to STS
+    OperatorException ofCredentials(RuntimeException e, ProxyRoutes stsRoutes) {
+        if (credentials.isEmpty()) {
+            return denied(
+                    ErrorCode.STORE_NO_CREDENTIALS,
+                    "no credentials found for %s".formatted(server()),
+                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set AWS_PROFILE",
+                    e);
+        }
+        var reason =
+                switch (e) {
+                    case AwsServiceException sts ->
+                            "STS returned " + statusLine(sts) + messageSuffix(sts);
+                    case SdkException _ when e.getCause() instanceof IOException io ->
+                            "cannot reach STS: " + truncate(String.valueOf(io.getMessage()));
+                    // The causes may quote the output of credential_process.
+                    default -> truncate(String.valueOf(e.getMessage()));
+                };
+        return ofProxy(e, stsRoutes, "STS for " + credentials.get())
+                .orElseGet(() ->
+                        denied(
+                                ErrorCode.STORE_CREDENTIALS_FAILED,
+                                "cannot get credentials from %s: %s"
+                                        .formatted(credentials.get(), reason),
+                                reason.contains("PKIX")
+                                        ? "add the CA of STS to " + settings.caOrigin()
+                                        : "check " + credentials.get(),
+                                e));
+    }
+
+    /// Returns an error if the request failed at the proxy. With a proxy, only the proxy is
+    /// resolved and connected to, and a response without an AWS error code or request ID is the
+    /// proxy's own.
+    private Optional<OperatorException> ofProxy(
+            RuntimeException e, ProxyRoutes taken, String target) {
+        return taken.used()
+                .flatMap(proxy -> {
+                    var problem =
+                            switch (e) {
+                                case AwsServiceException response
+                                        when code(response).isEmpty()
+                                                && header(response, "x-amz-request-id").isEmpty() ->
+                                        "%s returned %d for the request to %s"
+                                                .formatted(proxy, response.statusCode(), target);
+                                case SdkException _
+                                        when e.getCause() instanceof ConnectException
+                                                || e.getCause() instanceof UnknownHostException
+                                                || e.getCause() instanceof NoRouteToHostException
+                                                || e.getCause()
+                                                        instanceof ConnectTimeoutException ->
+                                        "cannot reach %s for the request to %s: %s"
+                                                .formatted(
+                                                        proxy,
+                                                        target,
+                                                        String.valueOf(e.getCause().getMessage())
+                                                                .replaceFirst(".*: ", ""));
+                                default -> null;
+                            };
+                    return Optional.ofNullable(problem)
+                            .map(text ->
+                                    denied(
+                                            ErrorCode.STORE_PROXY_FAILED,
+                                            text,
+                                            "check %s and the proxy's log, or add the host to NO_PROXY"
+                                                    .formatted(proxy.variable()),
+                                            e));
+                });
     }
 
     private OperatorException fromResponse(
@@ -63,15 +149,15 @@ final class S3Failures {
                             ErrorCode.STORE_KEY_UNKNOWN,
                             "%s does not recognize the access key (InvalidAccessKeyId)"
                                     .formatted(server()),
-                            "check that AWS_ACCESS_KEY_ID or the AWS profile is correct for this"
-                                    + " server",
+                            "check that the access key from %s is correct for this server"
+                                    .formatted(keysOrigin()),
                             e);
             case "SignatureDoesNotMatch" ->
                     denied(
                             ErrorCode.STORE_SECRET_WRONG,
                             "%s rejected the secret key (SignatureDoesNotMatch)"
                                     .formatted(server()),
-                            "check AWS_SECRET_ACCESS_KEY or the AWS profile",
+                            "check the secret key from " + keysOrigin(),
                             e);
             case "ExpiredToken", "TokenRefreshRequired", "InvalidToken" ->
                     denied(
@@ -85,8 +171,11 @@ final class S3Failures {
                             ErrorCode.STORE_BUCKET_MISSING,
                             "%s has no bucket %s (NoSuchBucket)"
                                     .formatted(server(), address.bucket()),
-                            "check the bucket name, or create the bucket; Quorate does not create"
-                                    + " buckets",
+                            "check the bucket name in %s, or create the bucket; Quorate does not create buckets"
+                                    .formatted(
+                                            settings.store().specOf().isPresent()
+                                                    ? "spec.backup.store"
+                                                    : "--store"),
                             e);
             case "RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture" -> skewed(e);
             case "PermanentRedirect",
@@ -127,12 +216,12 @@ final class S3Failures {
                             + " administrator",
                     e);
         }
-        if (status == 400 && code(e).isEmpty() && plain()) {
+        if (status == 400 && code(e).isEmpty() && settings.plaintext()) {
             return failure(
                     ErrorCode.STORE_NOT_S3,
                     "%s returned 400 without an S3 error code".formatted(server()),
                     NOTHING_WRITTEN,
-                    "if the port uses TLS, use https:// in --s3-endpoint",
+                    "if the port uses TLS, use https:// in " + settings.endpointOrigin(),
                     e);
         }
         return failure(
@@ -200,9 +289,9 @@ final class S3Failures {
                                 region.map(name -> ", but in " + name).orElse(""),
                                 statusLine(e)),
                 region.map(name ->
-                                "set --s3-region %s, and remove any --s3-endpoint for another region"
-                                        .formatted(name))
-                        .orElse("set --s3-region to the bucket's region"),
+                                "set %s to %s, and remove any endpoint for another region"
+                                        .formatted(settings.regionOrigin(), name))
+                        .orElse("set %s to the bucket's region".formatted(settings.regionOrigin())),
                 e);
     }
 
@@ -211,21 +300,18 @@ final class S3Failures {
                 ErrorCode.STORE_TIMEOUT,
                 "the request to %s timed out".formatted(server()),
                 operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
-                "check the network and the endpoint, then run the command again",
+                "check the network and %s, then run the command again"
+                        .formatted(settings.endpointOrigin()),
                 e);
     }
 
     /// Translates a failure without a response by searching its chain of causes.
     private OperatorException withoutResponse(SdkException e, S3Operation operation) {
-        if (String.valueOf(e.getMessage()).contains("Unable to load credentials")) {
-            return denied(
-                    ErrorCode.STORE_NO_CREDENTIALS,
-                    "no credentials found for %s".formatted(server()),
-                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set AWS_PROFILE",
-                    e);
-        }
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             switch (cause) {
+                case OperatorException known -> {
+                    return known;
+                }
                 case UnknownHostException _ -> {
                     return unknownHost(e);
                 }
@@ -241,8 +327,8 @@ final class S3Failures {
                     return denied(
                             ErrorCode.STORE_CONNECTION_REFUSED,
                             "cannot reach %s: %s".formatted(server(), reason),
-                            "check the host and port in --s3-endpoint, and that the server is"
-                                    + " running",
+                            "check the host and port in %s, and that the server is running"
+                                    .formatted(settings.endpointOrigin()),
                             e);
                 }
                 default -> {}
@@ -252,20 +338,25 @@ final class S3Failures {
                 ErrorCode.STORE_UNREACHABLE,
                 "no valid response from %s: %s".formatted(server(), shortened(e)),
                 operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
-                plain()
-                        ? "check --s3-endpoint; if the port uses TLS, use https://"
-                        : "check the network and the endpoint",
+                (settings.plaintext()
+                                ? "check %s; if the port uses TLS, use https://"
+                                : "check the network and %s")
+                        .formatted(settings.endpointOrigin()),
                 e);
     }
 
     private OperatorException unknownHost(SdkException e) {
         var hint =
-                address.options().endpoint().isEmpty()
-                        ? "check the region and this machine's DNS settings"
-                        : address.options().pathStyle()
-                                ? "check the host in --s3-endpoint and this machine's DNS settings"
-                                : "check the host in --s3-endpoint; add --s3-path-style if the"
-                                        + " server has no DNS name for each bucket";
+                "check %s and this machine's DNS settings"
+                        .formatted(
+                                settings.endpoint().isEmpty()
+                                        ? settings.regionOrigin()
+                                        : settings.endpointOrigin());
+        if (settings.endpoint().isPresent() && !address.options().pathStyle()) {
+            hint +=
+                    "; set %s if the server has no DNS name for each bucket"
+                            .formatted(settings.option("--s3-path-style", "pathStyle"));
+        }
         return denied(
                 ErrorCode.STORE_HOST_UNKNOWN,
                 "cannot reach %s: unknown host".formatted(server()),
@@ -279,7 +370,7 @@ final class S3Failures {
             return denied(
                     ErrorCode.STORE_TLS_UNTRUSTED,
                     "the certificate of %s is not signed by a trusted CA".formatted(server()),
-                    "provide the CA certificate with --s3-ca FILE",
+                    "set %s to a PEM file with the server's CA".formatted(settings.caOrigin()),
                     e);
         }
         if (tls instanceof SSLPeerUnverifiedException || message.contains("subject alternative")) {
@@ -287,20 +378,21 @@ final class S3Failures {
                     ErrorCode.STORE_TLS_NAME,
                     "the certificate of %s does not match the host name: %s"
                             .formatted(server(), truncate(message)),
-                    "use a host name from the certificate in --s3-endpoint",
+                    "use a host name from the certificate in " + settings.endpointOrigin(),
                     e);
         }
         if (message.contains("Unsupported or unrecognized SSL message")) {
             return denied(
                     ErrorCode.STORE_TLS_MISSING,
                     "%s does not use TLS on this port".formatted(server()),
-                    "use the TLS port in --s3-endpoint, or http:// for an unencrypted connection",
+                    "use the TLS port in %s, or http:// for an unencrypted connection"
+                            .formatted(settings.endpointOrigin()),
                     e);
         }
         return denied(
                 ErrorCode.STORE_TLS_FAILED,
                 "TLS handshake with %s failed: %s".formatted(server(), truncate(message)),
-                "check the endpoint and the server's certificate",
+                "check %s and the server's certificate".formatted(settings.endpointOrigin()),
                 e);
     }
 
@@ -309,24 +401,32 @@ final class S3Failures {
         return failure(code, problem, NOTHING_WRITTEN, remedy, cause);
     }
 
-    private static OperatorException failure(
+    private OperatorException failure(
             ErrorCode code, String problem, String unchanged, String remedy, Throwable cause) {
+        var test =
+                settings.store()
+                        .specOf()
+                        .map("\nquorate backup list -c %s  # tests access to the store"::formatted)
+                        .orElse("");
+        var hop =
+                routes.used()
+                        .filter(_ -> code != ErrorCode.STORE_PROXY_FAILED)
+                        .map(", through %s"::formatted)
+                        .orElse("");
         return new OperatorException(
-                Failure.STORE_UNREACHABLE, code, problem, unchanged, remedy, cause);
+                Failure.STORE_UNREACHABLE, code, problem + hop, unchanged, remedy + test, cause);
     }
 
     private String server() {
-        return address.options()
-                .endpoint()
-                .map(endpoint -> "S3 at " + endpoint)
-                .orElse("S3 at " + address);
+        // An endpoint from the environment has not been validated, and may contain a password.
+        return "S3 at "
+                + settings.endpoint()
+                        .map(url -> url.value().replaceFirst("//.*@", "//"))
+                        .orElse(address.toString());
     }
 
-    private boolean plain() {
-        return address.options()
-                .endpoint()
-                .filter(uri -> uri.getScheme().equals("http"))
-                .isPresent();
+    private String keysOrigin() {
+        return credentials.orElse("the container or instance role");
     }
 
     static String code(AwsServiceException e) {

@@ -23,6 +23,7 @@ import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Spliterator;
 import java.util.Spliterators;
@@ -186,6 +187,11 @@ public final class S3Store implements BackupStore {
                 Spliterators.spliteratorUnknownSize(
                         listing, Spliterator.ORDERED | Spliterator.NONNULL | Spliterator.DISTINCT),
                 false);
+    }
+
+    @Override
+    public List<String> folders() throws IOException {
+        return bucket.folders();
     }
 
     @Override

@@ -41,7 +41,11 @@ final class S3Upload implements ByteSink, AutoCloseable {
     private final Semaphore bytesInFlight;
     private final ExecutorService senders = Executors.newVirtualThreadPerTaskExecutor();
     private final ConcurrentLinkedQueue<CompletedPart> sent = new ConcurrentLinkedQueue<>();
-    private final AtomicReference<Optional<Exception>> failure =
+
+    /// The buffers of sent parts. Allocating one per part would grow the heap to its limit.
+    private final ConcurrentLinkedQueue<byte[]> spare = new ConcurrentLinkedQueue<>();
+
+    private final AtomicReference<Optional<Throwable>> failure =
             new AtomicReference<>(Optional.empty());
 
     private Optional<String> uploadId = Optional.empty();
@@ -143,7 +147,8 @@ final class S3Upload implements ByteSink, AutoCloseable {
         senders.execute(() -> send(id, number, part, length, permits));
         partNumber++;
         bytesSent += length;
-        buffer = EMPTY;
+        var reused = spare.poll();
+        buffer = reused != null && reused.length == partBytes() ? reused : EMPTY;
         filled = 0;
     }
 
@@ -151,8 +156,9 @@ final class S3Upload implements ByteSink, AutoCloseable {
         try {
             if (failure.get().isEmpty()) {
                 sent.add(bucket.uploadPart(name, id, number, part, length));
+                spare.add(part);
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             failure.compareAndSet(Optional.empty(), Optional.of(e));
         } finally {
             bytesInFlight.release(permits);
@@ -175,7 +181,8 @@ final class S3Upload implements ByteSink, AutoCloseable {
             case null -> {}
             case IOException e -> throw e;
             case RuntimeException e -> throw e;
-            case Exception e -> throw new IllegalStateException(e);
+            case Error e -> throw e;
+            case Throwable e -> throw new IllegalStateException(e);
         }
     }
 

@@ -20,6 +20,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Comparator;
@@ -186,6 +187,7 @@ final class ReleaseCache {
         // leftover.
         var partial = target.resolveSibling(PARTIAL + platform);
         DurableFiles.deleteTree(partial);
+        requireExecutable(partial);
         for (var source : sources) {
             try {
                 var workspace =
@@ -204,6 +206,18 @@ final class ReleaseCache {
             }
         }
         return Optional.empty();
+    }
+
+    /// Refuses a `noexec` file system before anything is downloaded or built.
+    private void requireExecutable(Path probeFile) throws IOException {
+        Files.createFile(
+                probeFile,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        var executable = Files.isExecutable(probeFile);
+        Files.delete(probeFile);
+        if (!executable) {
+            throw EtcdBinaries.notExecutable(root);
+        }
     }
 
     private Optional<EtcdBinaries> fetch(

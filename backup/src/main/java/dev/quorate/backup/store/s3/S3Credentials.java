@@ -1,0 +1,156 @@
+package dev.quorate.backup.store.s3;
+
+import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
+import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
+import software.amazon.awssdk.core.SdkSystemSetting;
+import software.amazon.awssdk.services.sts.auth.StsAssumeRoleCredentialsProvider;
+import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
+
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Selects one source of credentials, in the order of the AWS CLI. The SDK's default chain would
+/// call STS without the proxy and the CAs, and would use the instance role after a role has failed.
+///
+/// @param connection opens the STS clients, which only a role needs
+record S3Credentials(S3Settings settings, S3Connection connection) {
+    private static final String TOKEN_FILE = "AWS_WEB_IDENTITY_TOKEN_FILE";
+    private static final String SESSION = "quorate";
+
+    /// Names the source for error messages. Empty if none is configured, so that only a container
+    /// or instance role remains.
+    Optional<String> origin() {
+        return hasKeys()
+                ? Optional.of("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+                : hasToken()
+                        ? Optional.of("AWS_ROLE_ARN and " + TOKEN_FILE)
+                        : hasProfile()
+                                ? Optional.of(
+                                        "the AWS profile \"%s\"".formatted(settings.profile()))
+                                : Optional.empty();
+    }
+
+    AwsCredentialsProvider open() {
+        var keys = settings.store().keys();
+        if (keys.isPresent()) {
+            return StaticCredentialsProvider.create(
+                    AwsBasicCredentials.create(
+                            keys.get().accessKeyId(), keys.get().secretAccessKey()));
+        }
+        if (hasKeys()) {
+            return AwsCredentialsProviderChain.of(
+                    SystemPropertyCredentialsProvider.create(),
+                    EnvironmentVariableCredentialsProvider.create());
+        }
+        if (hasToken()) {
+            return webIdentity(
+                    settings.variable("AWS_ROLE_ARN")
+                            .orElseThrow(
+                                    () -> new IllegalStateException("AWS_ROLE_ARN is not set")),
+                    settings.variable(TOKEN_FILE).orElseThrow(),
+                    settings.variable("AWS_ROLE_SESSION_NAME").orElse(SESSION));
+        }
+        return hasProfile()
+                ? profile(settings.profile(), new HashSet<>())
+                : DefaultCredentialsProvider.builder().build();
+    }
+
+    private boolean hasKeys() {
+        return settings.store().keys().isPresent()
+                || SdkSystemSetting.AWS_ACCESS_KEY_ID
+                        .getStringValue()
+                        .filter(key -> !key.isEmpty())
+                        .isPresent();
+    }
+
+    private boolean hasToken() {
+        return settings.variable(TOKEN_FILE).isPresent()
+                && settings.property(settings.profile(), "role_arn").isEmpty();
+    }
+
+    /// A profile may hold only a region. A profile that is named but missing is an error.
+    private boolean hasProfile() {
+        var name = settings.profile();
+        return settings.profiles().profile(name).isEmpty()
+                ? !name.equals("default")
+                : Stream.of("role_arn", "aws_access_key_id", "credential_process", "sso_account_id")
+                        .anyMatch(key -> settings.property(name, key).isPresent());
+    }
+
+    private AwsCredentialsProvider profile(String name, Set<String> visited) {
+        var profile =
+                settings.profiles()
+                        .profile(name)
+                        .orElseThrow(() ->
+                                new IllegalStateException(
+                                        "the profile \"%s\" does not exist".formatted(name)));
+        var role = profile.property("role_arn");
+        var key = profile.property("aws_access_key_id");
+        // A profile that has keys may be the source of its own role.
+        if (role.isPresent() && key.isPresent() && !visited.isEmpty()) {
+            return StaticCredentialsProvider.create(
+                    AwsBasicCredentials.create(
+                            key.get(), profile.property("aws_secret_access_key").orElse("")));
+        }
+        if (role.isEmpty()) {
+            return ProfileCredentialsProvider.create(name);
+        }
+        if (!visited.add(name)) {
+            throw new IllegalStateException(
+                    "source_profile leads back to the profile \"%s\"".formatted(name));
+        }
+        var session = profile.property("role_session_name").orElse(SESSION);
+        var token = profile.property("web_identity_token_file");
+        if (token.isPresent()) {
+            return webIdentity(role.get(), token.get(), session);
+        }
+        var source =
+                profile.property("source_profile")
+                        .map(other -> profile(other, visited))
+                        .orElseGet(() ->
+                                switch (profile.property("credential_source").orElse("")) {
+                                    case "Ec2InstanceMetadata" ->
+                                            InstanceProfileCredentialsProvider.create();
+                                    case "EcsContainer" -> ContainerCredentialsProvider.create();
+                                    case "Environment" ->
+                                            EnvironmentVariableCredentialsProvider.create();
+                                    default ->
+                                            throw new IllegalStateException(
+                                                    "role_arn needs source_profile,"
+                                                            + " credential_source or"
+                                                            + " web_identity_token_file");
+                                });
+        return StsAssumeRoleCredentialsProvider.builder()
+                .stsClient(connection.sts(source))
+                .refreshRequest(request ->
+                        request.roleArn(role.get())
+                                .roleSessionName(session)
+                                .externalId(profile.property("external_id").orElse(null))
+                                .durationSeconds(
+                                        profile.property("duration_seconds")
+                                                .map(Integer::valueOf)
+                                                .orElse(null)))
+                .build();
+    }
+
+    private AwsCredentialsProvider webIdentity(String role, String tokenFile, String session) {
+        return StsWebIdentityTokenFileCredentialsProvider.builder()
+                .stsClient(connection.sts(AnonymousCredentialsProvider.create()))
+                .roleArn(role)
+                .roleSessionName(session)
+                .webIdentityTokenFile(Path.of(tokenFile))
+                .build();
+    }
+}

@@ -1,0 +1,72 @@
+package dev.quorate.tests.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.EtcdTestBinaries;
+import dev.quorate.tests.fixture.Ports;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.S3Server;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Files;
+import java.util.Map;
+
+/// Checks that an error about a store names the origin of the setting, and a command that works.
+@Tag("full")
+@Timeout(180)
+class StoreErrorIT {
+    @RegisterExtension
+    static final Quorate QUORATE =
+            Quorate.forTheClass(
+                    Map.of(
+                            "AWS_ACCESS_KEY_ID",
+                            S3Server.ACCESS_KEY_ID,
+                            "AWS_SECRET_ACCESS_KEY",
+                            S3Server.SECRET_ACCESS_KEY));
+
+    @Test
+    void blamesSpecOrFlagForUnreachableStore() throws Exception {
+        var dead = "http://127.0.0.1:" + Ports.free();
+        var spec =
+                QUORATE.create("dev", 1, EtcdTestBinaries.VERSIONS.getLast())
+                        .directory()
+                        .resolve("cluster.yaml");
+        Files.writeString(
+                spec,
+                Files.readString(spec).replaceFirst("(?ms)^  backup:.*", "")
+                        + "  backup: {store: \"s3://origins\", s3: {endpoint: \"%s\", pathStyle: true}}\n"
+                                .formatted(dead));
+
+        var fromFlag =
+                QUORATE.start(
+                                "backup",
+                                "now",
+                                "-c",
+                                "dev",
+                                "--store",
+                                "s3://origins",
+                                "--s3-path-style",
+                                "--s3-endpoint",
+                                dead)
+                        .await();
+        var fromSpec = QUORATE.start("backup", "now", "-c", "dev").await();
+
+        assertThat(fromFlag.expectRefusal(11, dead, "--s3-endpoint").err()).doesNotContain("spec.");
+        assertThat(
+                        fromSpec.expectRefusal(
+                                        11, dead, "spec.backup.s3.endpoint of cluster \"dev\"")
+                                .err())
+                .doesNotContain("--s3-");
+        var suggested = fromSpec.err().replaceFirst("(?s).* quorate (.*?)  #.*", "$1").split(" ");
+        QUORATE.start(suggested).await().expectRefusal(11, dead);
+        S3Server.shared().createBucket("origins");
+        Files.writeString(
+                spec,
+                Files.readString(spec).replace(dead, S3Server.shared().endpoint().toString()));
+        QUORATE.succeedInSubprocess(suggested);
+    }
+}
