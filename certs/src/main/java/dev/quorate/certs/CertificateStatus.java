@@ -1,6 +1,7 @@
 package dev.quorate.certs;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,8 +12,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -23,6 +24,14 @@ public sealed interface CertificateStatus {
 
     /// Returns the member or client name, or `peer-ca` or `client-ca` for a CA.
     String owner();
+
+    /// Returns a name for messages, such as `the peer certificate of prod-1`.
+    default String label() {
+        return kind() == Kind.CA
+                ? "the %s certificate".formatted(owner())
+                : "the %s certificate of %s"
+                        .formatted(kind().name().toLowerCase(Locale.ROOT), owner());
+    }
 
     /// The purpose of a pair.
     enum Kind {
@@ -48,7 +57,22 @@ public sealed interface CertificateStatus {
             List<String> names,
             Duration remaining,
             RenewalPolicy.Verdict verdict)
-            implements CertificateStatus {}
+            implements CertificateStatus {
+        /// Returns why the certificate is not valid at this time, such as `expired at TIME`.
+        public Optional<String> invalidAt(Instant now) {
+            if (now.isBefore(notBefore)) {
+                return Optional.of("is valid only from " + Text.time(notBefore));
+            }
+            return now.isBefore(notAfter)
+                    ? Optional.empty()
+                    : Optional.of("expired at " + Text.time(notAfter));
+        }
+
+        /// Returns why the certificate was not valid when it was read.
+        public Optional<String> invalid() {
+            return invalidAt(notAfter.minus(remaining));
+        }
+    }
 
     /// A pair that cannot be used. `problem` names the file.
     record Unusable(Kind kind, String owner, String problem, String remedy)
@@ -75,42 +99,36 @@ public sealed interface CertificateStatus {
     /// Returns the status of a client certificate that Quorate uses but did not issue, or empty if
     /// it is unreadable.
     static Optional<Usable> ofExternal(Path file, Instant now) throws IOException {
+        return withoutKey(Kind.CLIENT, ClusterPki.OWN_CLIENT, file, now);
+    }
+
+    private static Optional<Usable> withoutKey(Kind kind, String owner, Path file, Instant now)
+            throws IOException {
         try {
             var certificate = PemFile.certificates(file).getFirst();
-            return Optional.of(
-                    usable(Kind.CLIENT, ClusterPki.OWN_CLIENT, certificate, certificate, now));
+            return Optional.of(usable(kind, owner, certificate, certificate, now));
         } catch (OperatorException _) {
-            // The failed connection reports the problem.
+            // `certs status` or the failed connection reports the problem.
             return Optional.empty();
         }
     }
 
-    /// Returns the earliest expiry of the cluster's certificates, or empty if none can be read.
-    /// Does not read keys.
-    static Optional<Instant> earliestExpiry(ClusterPki pki) throws IOException {
-        var pairs = new ArrayList<KeyPairDirectory>();
-        pairs.add(pki.peerCaFiles());
-        pairs.add(pki.clientCaFiles());
+    /// Returns the readable certificates in the order of [#of]. Reads no keys, and evaluates each
+    /// certificate as if it were its own CA.
+    static List<Usable> withoutKeys(ClusterPki pki, Instant now) throws IOException {
+        var all = new ArrayList<Optional<Usable>>();
+        all.add(withoutKey(Kind.CA, "peer-ca", pki.peerCaFiles().certificateFile(), now));
+        all.add(withoutKey(Kind.CA, "client-ca", pki.clientCaFiles().certificateFile(), now));
         for (var name : names(pki.members())) {
-            pairs.add(pki.member(name).peer());
-            pairs.add(pki.member(name).server());
+            all.add(withoutKey(Kind.PEER, name, pki.member(name).peer().certificateFile(), now));
+            all.add(
+                    withoutKey(
+                            Kind.SERVER, name, pki.member(name).server().certificateFile(), now));
         }
         for (var name : names(pki.clients())) {
-            pairs.add(pki.client(name));
+            all.add(withoutKey(Kind.CLIENT, name, pki.client(name).certificateFile(), now));
         }
-        var ends = new ArrayList<Instant>();
-        for (var pair : pairs) {
-            try {
-                ends.add(
-                        PemFile.certificates(pair.certificateFile())
-                                .getFirst()
-                                .getNotAfter()
-                                .toInstant());
-            } catch (OperatorException _) {
-                // The expiry is unknown. `certs status` reports the problem.
-            }
-        }
-        return ends.stream().min(Comparator.naturalOrder());
+        return all.stream().flatMap(Optional::stream).toList();
     }
 
     private static CertificateStatus of(

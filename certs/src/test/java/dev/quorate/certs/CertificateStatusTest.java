@@ -2,6 +2,7 @@ package dev.quorate.certs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Text;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Unusable;
 import dev.quorate.certs.CertificateStatus.Usable;
@@ -85,25 +86,29 @@ class CertificateStatusTest {
     }
 
     @Test
-    void earliestExpirySkipsUnreadableCertificates() throws Exception {
+    void readingWithoutKeysSkipsUnreadableCertificates() throws Exception {
         var pki = ClusterPki.open(root);
-        var soon = Duration.ofDays(7);
-        pki.issueMember("m2", Samples.LOOPBACK, soon, Samples.NOW);
-        assertThat(CertificateStatus.earliestExpiry(pki)).contains(Samples.NOW.plus(soon));
-
-        Files.writeString(pki.member("m2").peer().certificateFile(), "damaged");
-        Files.writeString(pki.member("m2").server().certificateFile(), "damaged");
-
-        assertThat(CertificateStatus.earliestExpiry(pki)).contains(Samples.NOW.plus(LEAF_LIFE));
+        Files.delete(root.resolve("peer-ca/current/key.pem"));
+        Files.delete(root.resolve("client-ca/current/key.pem"));
+        Files.writeString(pki.member("m1").peer().certificateFile(), "damaged");
+        assertThat(CertificateStatus.withoutKeys(pki, Samples.NOW))
+                .extracting(Usable::label)
+                .containsExactly(
+                        "the peer-ca certificate",
+                        "the client-ca certificate",
+                        "the server certificate of m1",
+                        "the client certificate of quorate");
     }
 
     @Test
-    void earliestExpiryDoesNotNeedCaKeys() throws Exception {
-        Files.delete(root.resolve("peer-ca/current/key.pem"));
-        Files.delete(root.resolve("client-ca/current/key.pem"));
-
-        assertThat(CertificateStatus.earliestExpiry(ClusterPki.open(root)))
-                .contains(Samples.NOW.plus(LEAF_LIFE));
+    void namesTheTimeAtWhichValidityBeginsOrEnded() throws Exception {
+        var client = (Usable) statusAfter(Duration.ZERO).getLast();
+        assertThat(client.invalid()).isEmpty();
+        assertThat(client.invalidAt(client.notBefore())).isEmpty();
+        assertThat(client.invalidAt(client.notBefore().minusSeconds(1)))
+                .contains("is valid only from " + Text.time(client.notBefore()));
+        assertThat(client.invalidAt(client.notAfter()))
+                .contains("expired at " + Text.time(client.notAfter()));
     }
 
     private List<CertificateStatus> statusAfter(Duration elapsed) throws Exception {

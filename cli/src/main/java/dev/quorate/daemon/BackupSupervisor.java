@@ -4,6 +4,7 @@ import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
+import dev.quorate.daemon.metrics.ClusterCollector;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import org.slf4j.Logger;
@@ -25,9 +26,6 @@ final class BackupSupervisor implements AutoCloseable {
     /// Longer than an archiver needs to close and upload its last segment.
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-    /// Without a probe, an idle cluster would notice a store outage only at its next snapshot.
-    private static final Duration STORE_PROBE_INTERVAL = Duration.ofMinutes(1);
-
     private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
@@ -47,7 +45,7 @@ final class BackupSupervisor implements AutoCloseable {
                 Worker.periodic(
                         "store-probe",
                         cluster.name(),
-                        STORE_PROBE_INTERVAL,
+                        ClusterCollector.STORE_PROBE_INTERVAL,
                         () -> onStoreProbe.accept(automation.probeStore(cluster))));
         archive(cluster);
         schedules.add(cluster);

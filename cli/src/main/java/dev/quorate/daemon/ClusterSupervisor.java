@@ -36,6 +36,7 @@ final class ClusterSupervisor implements AutoCloseable {
     /// Certificates are due with a third of their lifetime left, which is usually weeks.
     private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(10);
 
+    private static final Duration CONDITION_INTERVAL = Duration.ofSeconds(2);
     private static final Duration LOG_ROTATION_INTERVAL = Duration.ofMinutes(5);
     private final StateDirectory directory;
     private final DaemonLock lock;
@@ -55,15 +56,22 @@ final class ClusterSupervisor implements AutoCloseable {
     private volatile boolean closed;
     private boolean lockErrorLogged;
 
-    private record Running(Worker reconciling, Worker renewing, String uid) {
+    private record Running(
+            Worker reconciling,
+            Worker renewing,
+            Worker checking,
+            ConditionMonitor conditions,
+            String uid) {
         void end() {
             reconciling.stop();
             renewing.stop();
+            checking.stop();
         }
 
         void await() throws InterruptedException {
             reconciling.await(STOP_TIMEOUT);
             renewing.await(STOP_TIMEOUT);
+            checking.await(STOP_TIMEOUT);
         }
     }
 
@@ -170,6 +178,7 @@ final class ClusterSupervisor implements AutoCloseable {
                         || (before != null && !before.uid().equals(record.uid()));
         if (before != null && gone) {
             stop(name);
+            before.conditions().report(List.of(), automation.clock().instant());
         }
         if (!running.containsKey(name)) {
             // The archive loop of a destroyed cluster of this name may still be running.
@@ -184,8 +193,9 @@ final class ClusterSupervisor implements AutoCloseable {
         stamps.put(name, stamp);
     }
 
-    private void start(FileClusterState state, String uid) {
+    private void start(FileClusterState state, String uid) throws IOException {
         var name = state.name();
+        var conditions = new ConditionMonitor(state, ConditionMonitor::log);
         var collector = metrics.register(state);
         var loop =
                 new ClusterLoop(
@@ -202,6 +212,19 @@ final class ClusterSupervisor implements AutoCloseable {
                                 name,
                                 RENEWAL_INTERVAL,
                                 () -> automation.renewCertificates(state)),
+                        Worker.periodic(
+                                "conditions",
+                                name,
+                                CONDITION_INTERVAL,
+                                () ->
+                                        collector
+                                                .conditions()
+                                                .filter(_ -> !closed)
+                                                .ifPresent(found ->
+                                                        conditions.check(
+                                                                found,
+                                                                automation.clock().instant()))),
+                        conditions,
                         uid));
         backups.start(state, collector::storeProbed);
     }

@@ -52,7 +52,7 @@ class OwnerChangesIT {
             etcd.awaitReady();
 
             assertThat(prod.status().expect(3).out())
-                    .contains("m4 is not responding", "the next failure loses quorum");
+                    .contains("m4 is unreachable", "the next failure loses quorum");
             prod.assertArchivesWrites();
             assertThat(prod.lineage()).isEqualTo(lineage);
             assertThat(prod.window().path("gaps")).isEmpty();

@@ -26,6 +26,7 @@ import java.util.TreeSet;
 class StoredFormatsTest {
     private static final List<String> STORED_TYPES =
             List.of(
+                    "app.status.ActiveConditions",
                     "backup.schedule.JobRun",
                     "backup.schedule.ScheduleRecords$Pauses",
                     "backup.schedule.ScheduleStatus",

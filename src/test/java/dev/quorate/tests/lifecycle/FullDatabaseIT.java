@@ -41,8 +41,8 @@ class FullDatabaseIT {
 
         var run = QUORATE.run("cluster", "status", "full", "--deadline", "10s", "-o", "json");
 
-        var status = run.expect(3).json();
-        assertThat(status.path("health").asString()).isEqualTo("DEGRADED");
+        var status = run.expect(4).json();
+        assertThat(status.path("health").asString()).isEqualTo("CRITICAL");
         var member = status.path("members").path(0);
         assertThat(member.path("alarms").path(0).asString()).isEqualTo("NOSPACE");
         var id = Long.parseUnsignedLong(member.path("id").asString(), 16);
@@ -54,13 +54,13 @@ class FullDatabaseIT {
     @Test
     void compactionAndDefragmentationFreeSpace() throws Exception {
         fill();
-        assertThat(QUORATE.run("cluster", "status", "full", "--deadline", "10s").expect(3).err())
+        assertThat(QUORATE.run("cluster", "status", "full", "--deadline", "10s").expect(4).err())
                 .contains("compaction --physical", "defrag --cluster", "alarm disarm");
 
         etcdctl("del", "--prefix", "key-");
         var status =
                 QUORATE.run("cluster", "status", "full", "--deadline", "10s", "-o", "json")
-                        .expect(3)
+                        .expect(4)
                         .json();
         etcdctl(
                 "--command-timeout=1h",

@@ -4,6 +4,10 @@ import static dev.quorate.tests.fixture.ManagedCluster.each;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -18,6 +22,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collections;
 
 /// Commands on a cluster of servers, with no daemon.
@@ -61,6 +67,33 @@ class ServerOperationsIT {
             assertHealthy(cluster, 3);
             writer.verifyAllPresent(cluster);
         }
+    }
+
+    /// The certificates in the state directory are valid, so only the handshake shows the problem.
+    @Test
+    void reportsAndRenewsInvalidCertificateThatOnlyTheServerHas() throws Exception {
+        fleet.create(quorate, "prod", 1, 1);
+        var home = StateDirectory.open(quorate.home());
+        try (var cluster =
+                        Cluster.open(
+                                home, home.cluster("prod").orElseThrow(), InstantSource.system());
+                var lock = cluster.lock(Role.OPERATION, "test", "test")) {
+            var host = cluster.spec().hosts().getFirst();
+            var names = StepExecutor.certificateNames(host);
+            var life = Duration.ofDays(90);
+            var files =
+                    cluster.pki()
+                            .issueMember(
+                                    "prod-1", names, life, Instant.now().plus(Duration.ofDays(2)));
+            cluster.hosts().fenced(lock).installCertificates(host, "prod-1", files);
+            cluster.pki().issueMember("prod-1", names, life, Instant.now());
+        }
+        var status = quorate.run("cluster", "status", "prod", "--deadline", "10s").expect(10);
+        assertThat(status.err()).contains("Next: quorate certs renew -c prod");
+        quorate.run("cluster", "apply", "-c", "prod", "--yes")
+                .expectRefusal(6, "not yet valid", "quorate certs renew -c prod");
+        quorate.succeed("certs", "renew", "-c", "prod", "--yes");
+        quorate.succeed("cluster", "status", "prod", "--deadline", "10s");
     }
 
     @Test

@@ -8,12 +8,12 @@ import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Unusable;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.control.CertificateValidity;
 
 import org.jspecify.annotations.Nullable;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -63,12 +63,10 @@ public record CertificateInfo(
 
     private Optional<Problem> expiry(Usable usable, String cluster) {
         var notAfter = Text.time(usable.notAfter());
-        if (expired(usable)) {
-            return Optional.of(
-                    new Problem(
-                            true,
-                            "%s expired on %s".formatted(label(), notAfter),
-                            renewal(cluster)));
+        if (usable.invalid().isPresent()) {
+            var remedy =
+                    usable.kind() == Kind.CA ? CertificateValidity.CA_REMEDY : renewal(cluster);
+            return Optional.of(new Problem(true, label() + " " + usable.invalid().get(), remedy));
         }
         return switch (usable.verdict()) {
             case FRESH -> Optional.empty();
@@ -131,10 +129,7 @@ public record CertificateInfo(
     }
 
     private String label() {
-        return status.kind() == Kind.CA
-                ? "the %s certificate".formatted(status.owner())
-                : "the %s certificate of %s"
-                        .formatted(status.kind().name().toLowerCase(Locale.ROOT), status.owner());
+        return status.label();
     }
 
     @JsonValue
@@ -150,7 +145,11 @@ public record CertificateInfo(
                             usable.notAfter(),
                             usable.remaining().toSeconds(),
                             usable.names(),
-                            expired(usable) ? "EXPIRED" : usable.verdict().name(),
+                            expired(usable)
+                                    ? "EXPIRED"
+                                    : usable.invalid().isPresent()
+                                            ? "NOT_YET_VALID"
+                                            : usable.verdict().name(),
                             served);
             case Unusable(var kind, var owner, var problem, var remedy) ->
                     new UnusableJson(kind, owner, false, "UNUSABLE", problem, remedy, served);

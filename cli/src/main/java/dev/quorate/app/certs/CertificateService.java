@@ -15,6 +15,7 @@ import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.SerialNumbers;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.state.LockManager.Role;
 
 import org.jspecify.annotations.Nullable;
@@ -102,8 +103,15 @@ public record CertificateService(AppContext app) {
                 var prober = endpoint.prober(cluster.pki());
                 pending.put(
                         endpoint,
-                        threads.submit(() ->
-                                prober.probe(endpoint.host().address(), endpoint.port(), timeout)));
+                        threads.submit(() -> {
+                            var address = endpoint.host().address();
+                            var first = prober.probe(address, endpoint.port(), timeout);
+                            return first instanceof HandshakeResult.TimedOut
+                                            && endpoint.mustBeReachable()
+                                    ? prober.probe(
+                                            address, endpoint.port(), Probes.retryDeadline(timeout))
+                                    : first;
+                        }));
             }
             var results = new LinkedHashMap<TlsEndpoint, HandshakeResult>();
             for (var entry : pending.entrySet()) {

@@ -180,8 +180,8 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
     }
 
     private static Optional<String> reason(Usable usable, boolean all) {
-        if (CertificateInfo.expired(usable)) {
-            return Optional.of("has expired");
+        if (usable.invalid().isPresent()) {
+            return usable.invalid();
         }
         if (usable.verdict() == Verdict.DUE) {
             return Optional.of("expires in %s".formatted(Text.age(usable.remaining())));

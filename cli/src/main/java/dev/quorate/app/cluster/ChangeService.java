@@ -108,7 +108,7 @@ public record ChangeService(AppContext app) {
         // A restore may be the only way out, so say what it would recover.
         if (preview.end() instanceof Refuse(var code, var hazard, var remedy, var waited)
                 && code == ErrorCode.QUORUM_LOST) {
-            var restorable = RecoveryStatus.of(cluster, app.clock().instant()).restorable();
+            var restorable = RecoveryStatus.of(cluster, app.clock()).restorable();
             return new PlanPreview(
                     preview.steps(), new Refuse(code, hazard + "; " + restorable, remedy, waited));
         }

@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.HostInspection;
+import dev.quorate.app.status.StatusService;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.ClusterView;
@@ -14,13 +15,11 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Finds members and hosts by the names and IDs that users give, and checks whether a host is free.
 public final class MemberHosts {
-    private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(2);
 
     private MemberHosts() {}
 
@@ -58,7 +57,7 @@ public final class MemberHosts {
         if (cluster.spec().hosts().stream().allMatch(HostSpec::local)) {
             return occupied(cluster);
         }
-        var view = cluster.observeForStatus(SERVER_TIMEOUT);
+        var view = cluster.observeForStatus(StatusService.PROBE_TIMEOUT);
         var responding =
                 view.voters().stream()
                         .filter(voter -> voter.answered().isPresent())

@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.status.StatusService;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.HostView;
@@ -16,7 +17,6 @@ import dev.quorate.manager.state.Journal.Operation;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -33,8 +33,6 @@ public record MemberService(AppContext app) {
 
     /// A spec with more members is invalid.
     private static final int VOTERS_MAX = 7;
-
-    private static final Duration LOG_PROBE_TIMEOUT = Duration.ofMillis(500);
 
     /// An action on the processes of members.
     public enum ProcessAction {
@@ -258,9 +256,7 @@ public record MemberService(AppContext app) {
     /// Returns the last lines of a member's etcd log.
     public List<String> logs(Cluster cluster, String member, int lines)
             throws IOException, InterruptedException {
-        // A new SSH connection takes longer than the short timeout.
-        var local = cluster.spec().hosts().stream().allMatch(HostSpec::local);
-        var view = cluster.observe(local ? LOG_PROBE_TIMEOUT : AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(StatusService.PROBE_TIMEOUT);
         var host = MemberHosts.host(view, member, cluster.name()).spec();
         return cluster.hosts().log(host, Math.max(1, lines));
     }

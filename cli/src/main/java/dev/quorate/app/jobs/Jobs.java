@@ -74,7 +74,7 @@ public final class Jobs {
                 byType(),
                 this::scan,
                 new AutomaticRenewal(clock),
-                cluster -> RecoveryStatus.of(cluster, clock.instant()).restorable(),
+                cluster -> RecoveryStatus.of(cluster, clock).restorable(),
                 BuildVersion.read());
     }
 

@@ -13,7 +13,7 @@ import java.util.Optional;
 /// @param lineage the lineage that a backup taken now would belong to
 /// @param conditions most severe first
 /// @param leader the leader's member ID
-/// @param revision 0 if no member responded
+/// @param revision empty if no member responded
 /// @param confirmed whether the member list was confirmed by a linearizable read
 /// @param operation the operation that holds the cluster lock
 /// @param next the commands that the operator should run next, one per line
@@ -27,7 +27,7 @@ public record ClusterStatus(
         List<Condition> conditions,
         QuorumStatus quorum,
         Optional<String> leader,
-        long revision,
+        Optional<Long> revision,
         boolean confirmed,
         List<MemberStatus> members,
         BackupTarget backup,

@@ -9,11 +9,13 @@ import java.util.Optional;
 /// One finding about a cluster. The verdict, the exit code and the health metrics are all derived
 /// from the list of conditions.
 ///
+/// @param subject the member, host, alarm or job, if the type can apply to several; otherwise empty
 /// @param since when the condition began; empty if that was not recorded
 /// @param remedy the commands to run, one per line
 public record Condition(
         Type type,
         Severity severity,
+        String subject,
         String message,
         Optional<Instant> since,
         Optional<String> remedy) {
@@ -32,15 +34,18 @@ public record Condition(
 
     /// The kind of a condition. Conditions are reported in this order.
     public enum Type {
+        CERTIFICATE_INVALID("CertificateInvalid", Severity.CRITICAL),
         UNREACHABLE("Unreachable", Severity.CRITICAL),
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),
+        ALARM("Alarm", Severity.CRITICAL),
         RPO_MISSED("RpoMissed", Severity.CRITICAL),
         RTO_MISSED("RtoMissed", Severity.CRITICAL),
         LIFECYCLE_INCOMPLETE("LifecycleIncomplete", Severity.DEGRADED),
-        ALARM("Alarm", Severity.DEGRADED),
+
         MEMBER_UNHEALTHY("MemberUnhealthy", Severity.DEGRADED),
         MEMBERS_MISSING("MembersMissing", Severity.DEGRADED),
         NO_FAILURE_TOLERANCE("NoFailureTolerance", Severity.DEGRADED),
+        STORE_UNREACHABLE("StoreUnreachable", Severity.WARNING),
         JOB_FAILING("JobFailing", Severity.WARNING),
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
         DRILL_FAILED("DrillFailed", Severity.WARNING),
@@ -73,11 +78,16 @@ public record Condition(
     }
 
     static Condition of(Type type, String message) {
-        return new Condition(type, type.severity(), message, Optional.empty(), Optional.empty());
+        return of(type, "", message);
     }
 
-    Condition withSince(Instant start) {
-        return new Condition(type, severity, message, Optional.of(start), remedy);
+    static Condition of(Type type, String subject, String message) {
+        return new Condition(
+                type, type.severity(), subject, message, Optional.empty(), Optional.empty());
+    }
+
+    public Condition withSince(Instant start) {
+        return new Condition(type, severity, subject, message, Optional.of(start), remedy);
     }
 
     /// Returns a copy with this remedy, or with none if `commands` is empty.
@@ -85,9 +95,14 @@ public record Condition(
         return new Condition(
                 type,
                 severity,
+                subject,
                 message,
                 since,
                 Optional.of(commands).filter(text -> !text.isEmpty()));
+    }
+
+    public boolean needsAttention() {
+        return severity != Severity.INFO;
     }
 
     public boolean affectsHealth() {

@@ -4,10 +4,11 @@ import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.status.CurrentLineage;
-import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.EndpointsHook;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -37,38 +38,52 @@ public final class Conditions {
     /// but never which conditions apply.
     ///
     /// @param stopped the members that an operator stopped
-    /// @param remedy the operator's next step if `cluster apply` cannot repair the cluster
+    /// @param remedy the operator's next step if `cluster apply` may not repair the cluster
     record Diagnosis(Set<String> stopped, Optional<String> remedy) {
         static final Diagnosis NONE = new Diagnosis(Set.of(), Optional.empty());
     }
 
     /// Returns the conditions that apply, most severe first.
     ///
-    /// @param expiry the earliest expiry of the cluster's certificates
+    /// @param certificates the result of [CertificateValidity#read]
+    /// @param store the failure of the backup store, if any
     public static List<Condition> of(
             FileClusterState state,
             ClusterView view,
             RecoveryStatus recovery,
-            Optional<Instant> expiry)
+            List<Usable> certificates,
+            Optional<Condition> store)
             throws IOException {
-        return of(state, view, recovery, expiry, Diagnosis.NONE);
+        var diagnose = Optional.of("quorate cluster status -c " + state.name());
+        return of(state, view, recovery, certificates, store, new Diagnosis(Set.of(), diagnose));
     }
 
     static List<Condition> of(
             FileClusterState state,
             ClusterView view,
             RecoveryStatus recovery,
-            Optional<Instant> expiry,
+            List<Usable> certificates,
+            Optional<Condition> store,
             Diagnosis diagnosis)
             throws IOException {
         var spec = recovery.spec();
         var conditions = new ArrayList<>(availability(spec, view, diagnosis));
+        var invalid = CertificateValidity.check(spec, certificates, view, recovery.now());
+        if (invalid.isPresent()) {
+            // No other repair works until the certificate is valid.
+            conditions.replaceAll(condition -> condition.withRemedy(""));
+            conditions.add(
+                    Condition.of(Type.CERTIFICATE_INVALID, invalid.get().problem())
+                            .withRemedy(invalid.get().remedy()));
+        }
+        store.ifPresent(conditions::add);
         for (var host : view.hosts()) {
             if (!host.spec().local() && !host.reachable()) {
                 var etcd = host.answered().isPresent() ? " (etcd responds)" : "";
                 conditions.add(
                         Condition.of(
                                         Type.SSH_UNREACHABLE,
+                                        host.name(),
                                         "SSH is unreachable on host %s%s: %s"
                                                 .formatted(
                                                         host.name(), etcd, host.inspectionError()))
@@ -76,12 +91,14 @@ public final class Conditions {
             }
         }
         conditions.addAll(recovery.conditions());
-        var certificate =
-                spec.external().isPresent()
-                        ? externalCertificate(spec, recovery.now())
-                                .flatMap(client -> expiring(spec, client))
-                        : expiry.flatMap(end -> certificate(spec, end, recovery.now()));
-        certificate.ifPresent(conditions::add);
+        certificates.stream()
+                .min(Comparator.comparing(Usable::notAfter))
+                .filter(_ -> invalid.isEmpty())
+                .flatMap(first ->
+                        spec.external().isPresent()
+                                ? expiring(spec, first)
+                                : certificate(spec, first.notAfter(), recovery.now()))
+                .ifPresent(conditions::add);
         EndpointsHook.failure(spec, state)
                 .ifPresent(failed ->
                         conditions.add(
@@ -103,21 +120,32 @@ public final class Conditions {
                                                                 "quorate backup window -c "
                                                                         + spec.name()))));
         conditions.addAll(automation(spec.name(), state.suspensions(), recovery));
-        var lifecycle = state.record().state();
-        if (lifecycle == State.BOOTSTRAPPING || lifecycle == State.DESTROYING) {
+        var lifecycle = lifecycle(state.record().state());
+        if (lifecycle.isPresent()) {
             // The usual remedies, such as a restore, are wrong for a half-created or half-destroyed
             // cluster.
             conditions.replaceAll(condition -> condition.withRemedy(""));
-            var message =
-                    lifecycle == State.BOOTSTRAPPING
-                            ? "cluster creation or restore has not finished"
-                            : "cluster destruction has not finished";
-            conditions.add(
-                    Condition.of(Type.LIFECYCLE_INCOMPLETE, message)
-                            .withRemedy(diagnosis.remedy().orElse("")));
+            conditions.add(lifecycle.get().withRemedy(diagnosis.remedy().orElse("")));
         }
         conditions.sort(Comparator.comparing(Condition::type));
         return List.copyOf(conditions);
+    }
+
+    /// Returns the condition of a cluster that is half created or half destroyed.
+    public static Optional<Condition> lifecycle(State state) {
+        var message =
+                state == State.BOOTSTRAPPING
+                        ? "cluster creation or restore has not finished"
+                        : "cluster destruction has not finished";
+        return Optional.of(Condition.of(Type.LIFECYCLE_INCOMPLETE, message))
+                .filter(_ -> state == State.BOOTSTRAPPING || state == State.DESTROYING);
+    }
+
+    /// Returns the condition for a failed probe of the backup store.
+    public static Condition store(String cluster, String problem) {
+        return Condition.of(Type.STORE_UNREACHABLE, "cannot use the backup store: " + problem)
+                .withRemedy(
+                        "quorate backup list -c %s  # checks the store again".formatted(cluster));
     }
 
     /// Returns the conditions that concern quorum, members and alarms.
@@ -125,20 +153,36 @@ public final class Conditions {
         var members = MemberStatus.of(view, diagnosis.stopped());
         var quorum = view.quorum();
         var external = spec.external().isPresent();
-        var remedy =
+        var silent = members.stream().filter(MemberStatus::late).toList();
+        var onlySilent =
+                members.stream()
+                        .allMatch(member ->
+                                member.late() || member.state() == MemberStatus.State.HEALTHY);
+        var repair =
                 external
                         ? "quorate dr runbook -c " + spec.name()
                         : diagnosis
                                 .remedy()
                                 .orElseGet(() -> repairCommand(spec.name(), view, members));
+        // A member that does not answer in time may be healthy, so it is no reason for a change.
+        var remedy =
+                onlySilent && !silent.isEmpty() && !external
+                        ? inspectCommand(spec.name(), view, silent.getFirst())
+                        : repair;
+        // A linearizable read needs a quorum, even if too few members answered this machine.
+        var serving = view.answers().stream().anyMatch(Answered::linearizable);
         var conditions = new ArrayList<Condition>();
         if (view.answers().isEmpty()) {
             conditions.add(
                     Condition.of(
                             Type.UNREACHABLE, "no member is responding" + view.endpointProblem()));
         } else if (view.membership().isEmpty()) {
-            conditions.add(Condition.of(Type.QUORUM_LOST, "no member returned the member list"));
-        } else if (!quorum.held()) {
+            conditions.add(
+                    Condition.of(
+                            serving ? Type.UNREACHABLE : Type.QUORUM_LOST,
+                            "no member returned the member list"));
+        } else if (!quorum.held()
+                && !(serving && quorum.healthy() + silent.size() >= quorum.required())) {
             conditions.add(Condition.of(Type.QUORUM_LOST, "quorum is lost"));
         } else if (quorum.faultTolerance() == 0
                 && quorum.healthy() < quorum.voters()
@@ -146,26 +190,31 @@ public final class Conditions {
             conditions.add(
                     Condition.of(Type.NO_FAILURE_TOLERANCE, "the next failure loses quorum"));
         }
-        view.alarms()
-                .keySet()
-                .forEach(alarm ->
-                        conditions.add(
-                                Condition.of(
-                                        Type.ALARM, "etcd raised a %s alarm".formatted(alarm))));
+        conditions.replaceAll(condition -> condition.withRemedy(remedy));
+        for (var alarm : view.alarms().keySet()) {
+            conditions.add(
+                    Condition.of(
+                                    Type.ALARM,
+                                    alarm,
+                                    "etcd rejects writes: it raised a %s alarm".formatted(alarm))
+                            .withRemedy(repair));
+        }
         if (view.membership().isPresent() && quorum.voters() < spec.members()) {
             conditions.add(
                     Condition.of(
-                            Type.MEMBERS_MISSING,
-                            "the cluster has %s, the spec requires %d"
-                                    .formatted(
-                                            Text.count(quorum.voters(), "voter"), spec.members())));
+                                    Type.MEMBERS_MISSING,
+                                    "the cluster has %s, the spec requires %d"
+                                            .formatted(
+                                                    Text.count(quorum.voters(), "voter"),
+                                                    spec.members()))
+                            .withRemedy(repair));
         }
-        conditions.replaceAll(condition -> condition.withRemedy(remedy));
         for (var member : members) {
             if (external && member.state() == MemberStatus.State.UNKNOWN) {
                 conditions.add(
                         Condition.of(
                                 Type.MEMBER_UNREACHABLE,
+                                member.label(),
                                 "the health of %s is unknown: it has never been reachable from this machine"
                                         .formatted(member.label())));
             } else if (member.state() != MemberStatus.State.HEALTHY
@@ -176,8 +225,11 @@ public final class Conditions {
                                         .formatted(member.label(), spec.name())
                                 : "";
                 conditions.add(
-                        Condition.of(Type.MEMBER_UNHEALTHY, describe(member, view))
-                                .withRemedy(logs + remedy));
+                        Condition.of(Type.MEMBER_UNHEALTHY, member.label(), describe(member, view))
+                                .withRemedy(
+                                        member.late() && !external
+                                                ? inspectCommand(spec.name(), view, member)
+                                                : logs + remedy));
             }
         }
         return conditions;
@@ -189,8 +241,7 @@ public final class Conditions {
                 view.host(member.host())
                         .filter(host -> !host.spec().local() && host.answered().isEmpty());
         if (server.isEmpty()
-                || (server.get().reachable()
-                        && member.state() != MemberStatus.State.UNRESPONSIVE)) {
+                || (server.get().reachable() && member.state() != MemberStatus.State.UNREACHABLE)) {
             return member.describe();
         }
         return (server.get().reachable()
@@ -199,30 +250,20 @@ public final class Conditions {
                 .formatted(member.label(), member.host());
     }
 
+    private static String inspectCommand(String cluster, ClusterView view, MemberStatus member) {
+        return view.host(member.host())
+                        .filter(host -> !host.spec().local() && !host.reachable())
+                        .isPresent()
+                ? "quorate host check -c " + cluster
+                : "quorate member logs %s -c %s".formatted(member.label(), cluster);
+    }
+
     private static String repairCommand(
             String cluster, ClusterView view, List<MemberStatus> members) {
         var quorum = view.quorum();
         // `cluster apply` can do nothing about a server that it cannot reach.
-        var unreachable =
-                members.stream()
-                        .filter(member ->
-                                !member.responded()
-                                        && view.host(member.host())
-                                                .filter(host ->
-                                                        !host.spec().local() && !host.reachable())
-                                                .isPresent())
-                        .findFirst();
-        if (unreachable.isPresent()
-                || view.hosts().stream()
-                        .noneMatch(host -> host.spec().local() || host.reachable())) {
-            return "quorate host check -c "
-                    + cluster
-                    + unreachable
-                            .filter(_ -> quorum.held())
-                            .map(member ->
-                                    "\nquorate member replace %s -c %s  # only if the host is lost"
-                                            .formatted(member.label(), cluster))
-                            .orElse("");
+        if (view.hosts().stream().noneMatch(host -> host.spec().local() || host.reachable())) {
+            return "quorate host check -c " + cluster;
         }
         return members.stream()
                 .filter(member -> quorum.held() && member.needsReplacement())
@@ -246,15 +287,6 @@ public final class Conditions {
                         .withRemedy("quorate certs status -c " + spec.name()));
     }
 
-    /// Returns the client certificate of an external cluster, if it has a readable one.
-    public static Optional<Usable> externalCertificate(ClusterSpec spec, Instant now)
-            throws IOException {
-        var client = spec.external().flatMap(ExternalSpec::client);
-        return client.isEmpty()
-                ? Optional.empty()
-                : CertificateStatus.ofExternal(client.get().certFile(), now);
-    }
-
     /// Warns in the last tenth of the lifetime. Owners renew earlier: kubeadm's certificates last a
     /// year, and k3s renews its own 90 days before they expire.
     private static Optional<Condition> expiring(ClusterSpec spec, Usable client) {
@@ -269,11 +301,8 @@ public final class Conditions {
         return Optional.of(
                 Condition.of(
                         Type.CERTIFICATE_EXPIRING,
-                        "client certificate %s %s at %s; renew it with the tool that issued it"
-                                .formatted(
-                                        file,
-                                        client.remaining().isPositive() ? "expires" : "expired",
-                                        Text.time(client.notAfter()))));
+                        "client certificate %s expires at %s; renew it with the tool that issued it"
+                                .formatted(file, Text.time(client.notAfter()))));
     }
 
     private static List<Condition> automation(
@@ -307,7 +336,7 @@ public final class Conditions {
                                 .formatted(
                                         window.member(), Text.time(window.until()), window.user());
                 conditions.add(
-                        Condition.of(Type.MEMBER_IN_MAINTENANCE, message)
+                        Condition.of(Type.MEMBER_IN_MAINTENANCE, window.member(), message)
                                 .withSince(window.since()));
             }
         }

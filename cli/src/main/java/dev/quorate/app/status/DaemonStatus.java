@@ -12,14 +12,21 @@ public record DaemonStatus(
         Optional<Instant> since,
         Optional<String> user,
         List<Entry> clusters) {
-    /// The last decision for one cluster. It is empty if there is none yet, or if it is unreadable.
-    public record Entry(String name, Optional<DaemonDecision> decision) {}
+    /// The daemon's view of one cluster.
+    ///
+    /// @param decision the last decision; empty if there is none yet, or if it is unreadable
+    /// @param conditions the conditions that have begun and not ended; empty if no daemon is
+    ///   running
+    public record Entry(
+            String name, Optional<DaemonDecision> decision, List<Condition> conditions) {}
 
-    /// Returns whether a daemon is running and has found every cluster healthy.
+    /// Returns whether a daemon is running and has found every cluster healthy, without warnings.
     public boolean healthy() {
         return running
                 && clusters.stream()
                         .allMatch(entry ->
-                                entry.decision().filter(DaemonDecision::healthy).isPresent());
+                                entry.decision().filter(DaemonDecision::healthy).isPresent()
+                                        && entry.conditions().stream()
+                                                .noneMatch(Condition::needsAttention));
     }
 }

@@ -40,14 +40,15 @@ public record MemberStatus(
         Optional<String> problem,
         @JsonIgnore Optional<Long> lag,
         @JsonIgnore Optional<Duration> uptime) {
-    /// The state shown to operators. It refines [MemberView.State] with `STOPPED`, `SLOW` and
-    /// `PARTITIONED`.
+    /// The state shown to operators. It refines [MemberView.State] with `STOPPED`, `SLOW`,
+    /// `PARTITIONED` and `UNREACHABLE`.
     public enum State {
         HEALTHY,
         LEARNING,
         SLOW,
         PARTITIONED,
         UNRESPONSIVE,
+        UNREACHABLE,
         UNSTARTED,
         STOPPED,
         CRASHED,
@@ -92,12 +93,18 @@ public record MemberStatus(
                 member.map(listed -> listed.member().id())
                         .or(() -> identity.flatMap(DataOwner::id));
         var observed = member.map(MemberView::state).orElseGet(() -> stateOf(host.orElseThrow()));
+        var silent =
+                response.isEmpty()
+                        && (observed == MemberView.State.UNRESPONSIVE
+                                || host.filter(at -> !at.reachable()).isPresent());
         return new MemberStatus(
                 name,
                 id.map(Object::toString).orElse(""),
                 host.map(each -> each.spec().name()).orElse(""),
                 member.map(listed -> role(listed, view)),
-                refine(observed, response, stopped.contains(name), view.quorum().held()),
+                silent
+                        ? State.UNREACHABLE
+                        : refine(observed, response, stopped.contains(name), view.quorum().held()),
                 response.map(Answered::version),
                 host.map(each -> each.spec().clientUrl())
                         .or(() -> external.map(at -> at.url().toString())),
@@ -114,6 +121,7 @@ public record MemberStatus(
                 response.map(Answered::alarms).orElse(List.of()),
                 host.flatMap(HostView::exitCause)
                         .map(HostView.ExitCause::text)
+                        .or(() -> host.filter(_ -> silent).flatMap(HostView::probeError))
                         .or(() ->
                                 external.filter(_ -> response.isEmpty())
                                         .map(EndpointView::problem)),
@@ -180,6 +188,11 @@ public record MemberStatus(
         return version.isPresent();
     }
 
+    /// Returns whether the member may be healthy, and only did not answer this machine in time.
+    boolean late() {
+        return state == State.UNREACHABLE || state == State.SLOW;
+    }
+
     boolean needsReplacement() {
         return state == State.LOST || state == State.CORRUPT;
     }
@@ -192,8 +205,8 @@ public record MemberStatus(
                     case LEARNING -> " is still a learner";
                     case SLOW -> " is slow";
                     case PARTITIONED -> " is partitioned from the leader";
-                    case UNRESPONSIVE ->
-                            responded() ? " cannot serve linearizable reads" : " is not responding";
+                    case UNRESPONSIVE -> " cannot serve linearizable reads";
+                    case UNREACHABLE -> " is unreachable";
                     case UNSTARTED -> " has not been started";
                     case STOPPED -> " was stopped by an operator";
                     case CRASHED -> " is down";

@@ -22,6 +22,7 @@ import dev.quorate.restore.drill.LatestDrill;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -70,23 +71,43 @@ public record RecoveryStatus(
             Duration seconds,
             long revision) {}
 
-    public static RecoveryStatus of(Cluster cluster, Instant now) throws IOException {
-        return of(cluster.state(), cluster.spec(), cluster.daemon().isPresent(), now);
+    public static RecoveryStatus of(Cluster cluster, InstantSource clock) throws IOException {
+        return of(cluster.state(), cluster.spec(), cluster.daemon().isPresent(), clock);
     }
 
+    /// Reads the records while the daemon updates them, and this process may be paused for long. A
+    /// time before the reads would put a new record in the future, and a time after them would age
+    /// the records. The status is therefore as of the start, or of the newest record if that is
+    /// later.
     public static RecoveryStatus of(
-            FileClusterState state, ClusterSpec spec, boolean daemonRunning, Instant now)
+            FileClusterState state, ClusterSpec spec, boolean daemonRunning, InstantSource clock)
             throws IOException {
+        var start = clock.instant();
         var summary = RepositorySummary.read(state);
+        var latest = LatestBackup.read(state);
+        var archiver = ArchiverHeartbeat.read(state);
+        var end = clock.instant();
+        var read =
+                new RecoveryStatus(
+                        spec,
+                        state.record().createdAt(),
+                        daemonRunning,
+                        newest(latest, summary, end),
+                        summary,
+                        archiver,
+                        new ScheduleRecords(state).schedules(spec),
+                        LatestDrill.read(state),
+                        end);
+        var now = read.storedUntil().filter(start::isBefore).orElse(start);
         return new RecoveryStatus(
                 spec,
-                state.record().createdAt(),
+                read.createdAt,
                 daemonRunning,
-                newest(LatestBackup.read(state), summary, now),
+                read.newest,
                 summary,
-                ArchiverHeartbeat.read(state),
-                new ScheduleRecords(state).schedules(spec),
-                LatestDrill.read(state),
+                archiver,
+                read.schedules,
+                read.drill,
                 now);
     }
 
@@ -294,6 +315,7 @@ public record RecoveryStatus(
                                 .map(problem ->
                                         Condition.of(
                                                         Type.JOB_FAILING,
+                                                        schedule.kind().text(),
                                                         "scheduled %s: %s"
                                                                 .formatted(
                                                                         schedule.kind().text(),

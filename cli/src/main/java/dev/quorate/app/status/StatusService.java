@@ -7,13 +7,11 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.certs.RenewalPlan;
-import dev.quorate.app.certs.TlsEndpoint;
 import dev.quorate.app.status.Conditions.Diagnosis;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.CurrentLineage;
-import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
@@ -30,15 +28,16 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /// Reports the status of clusters and of the daemon. It changes nothing.
 public record StatusService(AppContext app) {
-    /// The default time that a member has to respond.
-    public static final Duration PROBE_TIMEOUT = Duration.ofMillis(1500);
+    /// The default time that a member has to respond. With the retry, a dead member costs twice as
+    /// much.
+    public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
     /// Generous, because `cluster list` has no option to extend it on a busy machine.
     private static final Duration LIST_PROBE_TIMEOUT = AppContext.PROBE_TIMEOUT;
@@ -59,11 +58,8 @@ public record StatusService(AppContext app) {
         AppContext.requireNotDestroyed(cluster);
         var indexes = cluster.state().appliedIndexes();
         var view = cluster.observeForStatus(timeout);
-        var expiry =
-                cluster.isExternal()
-                        ? Conditions.externalCertificate(cluster.spec(), view.at())
-                                .map(Usable::notAfter)
-                        : CertificateStatus.earliestExpiry(cluster.pki());
+        var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
+        var expiry = certificates.stream().map(Usable::notAfter).min(Comparator.naturalOrder());
         var operation = cluster.state().locks().holder(Role.OPERATION);
         // A diagnosis reads the whole journal, so it is skipped while all members are healthy.
         var diagnosis =
@@ -71,11 +67,7 @@ public record StatusService(AppContext app) {
                                 || Conditions.availability(cluster.spec(), view, Diagnosis.NONE)
                                         .isEmpty()
                         ? Diagnosis.NONE
-                        : diagnose(
-                                cluster,
-                                view,
-                                cluster.history(new Intent.Repair(), indexes),
-                                expiry);
+                        : diagnose(cluster, view, cluster.history(new Intent.Repair(), indexes));
         var incomplete = IncompleteLifecycle.of(cluster);
         if (incomplete.isPresent()) {
             // The holder of the lock may be finishing the creation or destruction right now.
@@ -84,8 +76,10 @@ public record StatusService(AppContext app) {
                             diagnosis.stopped(),
                             incomplete.filter(_ -> operation.isEmpty()).map(Refuse::remedy));
         }
-        var recovery = RecoveryStatus.of(cluster, view.at());
-        var conditions = Conditions.of(cluster.state(), view, recovery, expiry, diagnosis);
+        var recovery = RecoveryStatus.of(cluster, app.clock());
+        var store = ActiveConditions.store(cluster.state()).filter(_ -> recovery.daemonRunning());
+        var conditions =
+                Conditions.of(cluster.state(), view, recovery, certificates, store, diagnosis);
         var health = Health.of(conditions);
         var quorum = view.quorum();
         return new ClusterStatus(
@@ -102,7 +96,7 @@ public record StatusService(AppContext app) {
                         quorum.required(),
                         quorum.faultTolerance()),
                 view.leader().map(leader -> leader.member().id().toString()),
-                view.revision(),
+                Optional.of(view.revision()).filter(revision -> revision > 0),
                 view.membership().map(Membership::confirmed).orElse(false),
                 MemberStatus.of(view, diagnosis.stopped()),
                 new ClusterStatus.BackupTarget(
@@ -131,16 +125,10 @@ public record StatusService(AppContext app) {
                 .reduce((first, second) -> first + "\n" + second);
     }
 
-    /// Asks the planner whether it would refuse to repair the cluster. An expired certificate takes
-    /// precedence, because no other remedy works until it is renewed.
-    private static Diagnosis diagnose(
-            Cluster cluster, ClusterView view, ClusterHistory history, Optional<Instant> expiry)
-            throws IOException, InterruptedException {
+    /// Asks the planner whether it would refuse to repair the cluster.
+    private static Diagnosis diagnose(Cluster cluster, ClusterView view, ClusterHistory history)
+            throws IOException {
         var stopped = history.remediation().stopped();
-        if (expiry.filter(end -> !end.isAfter(view.at())).isPresent()
-                && renewable(cluster, view.at())) {
-            return new Diagnosis(stopped, Optional.of("quorate certs renew -c " + cluster.name()));
-        }
         var preview = PlanPreview.of(cluster.spec(), view, history, view.at());
         // Recording a member ID is bookkeeping, not a repair.
         var repairsNothing =
@@ -152,19 +140,6 @@ public record StatusService(AppContext app) {
                                 && refuse.code() != ErrorCode.PAUSED
                         ? Optional.of(refuse.remedy())
                         : Optional.empty());
-    }
-
-    /// Returns whether `certs renew` has work to do. It needs no quorum, but it does not renew the
-    /// certificates of other clients.
-    private static boolean renewable(Cluster cluster, Instant now)
-            throws IOException, InterruptedException {
-        try {
-            return !RenewalPlan.of(cluster, now, TlsEndpoint.of(cluster, _ -> {}), false, true)
-                    .isEmpty();
-        } catch (OperatorException _) {
-            // A CA is unusable. `certs renew` names it and prints the remedy.
-            return true;
-        }
     }
 
     /// Returns the lineage ID. If no member responds, the cluster ID comes from the journal.
@@ -206,8 +181,7 @@ public record StatusService(AppContext app) {
                                     Optional.of(status.members().size())
                                             .filter(_ -> !status.clusterId().isEmpty()),
                                     Optional.of(status.etcdVersion()),
-                                    Optional.of(status.revision())
-                                            .filter(_ -> status.reachable())));
+                                    status.revision()));
                 } else if (includeDestroyed) {
                     clusters.add(
                             new ClusterSummary(
@@ -243,11 +217,13 @@ public record StatusService(AppContext app) {
                 if (state.record().state() != State.DESTROYED) {
                     clusters.add(
                             new DaemonStatus.Entry(
-                                    name, state.reconcileStatus().map(DaemonDecision::of)));
+                                    name,
+                                    state.reconcileStatus().map(DaemonDecision::of),
+                                    daemon.isPresent() ? ActiveConditions.read(state) : List.of()));
                 }
             } catch (OperatorException | IOException e) {
                 warnUnreadable(progress, name, e);
-                clusters.add(new DaemonStatus.Entry(name, Optional.empty()));
+                clusters.add(new DaemonStatus.Entry(name, Optional.empty(), List.of()));
             }
         }
         return new DaemonStatus(

@@ -21,9 +21,10 @@ import java.util.List;
 @Command(
         name = "status",
         description = {
-            "Show whether the daemon is running, and its last decision for each cluster",
-            "Exits with code 0 if the daemon is running and finds all clusters healthy, and with"
-                    + " code 3 otherwise."
+            "Show whether the daemon is running, and its last decision and the conditions of each"
+                    + " cluster",
+            "Exits with code 0 if the daemon is running and finds all clusters healthy and without"
+                    + " warnings, and with code 3 otherwise."
         },
         footer = {"  quorate daemon status", "  quorate daemon status -o json"})
 public final class DaemonStatusCommand extends BaseCommand {
@@ -72,6 +73,27 @@ public final class DaemonStatusCommand extends BaseCommand {
             }
         }
         terminal.data(table, "No clusters found.");
+        var conditions =
+                new Table("CLUSTER", "CONDITION", "SEVERITY", "SINCE", "MESSAGE")
+                        .fitting(output.format, "MESSAGE");
+        for (var cluster : status.clusters()) {
+            for (var condition : cluster.conditions()) {
+                conditions.row(
+                        cluster.name(),
+                        condition.type().text(),
+                        condition.severity().text(),
+                        condition.since().map(Text::time).orElse(""),
+                        condition.message());
+                condition
+                        .remedy()
+                        .filter(remedy -> condition.needsAttention() && !next.contains(remedy))
+                        .ifPresent(next::add);
+            }
+        }
+        if (status.clusters().stream().anyMatch(cluster -> !cluster.conditions().isEmpty())) {
+            terminal.data("");
+            terminal.data(conditions);
+        }
         if (!next.isEmpty()) {
             terminal.note("\nNext: " + String.join("\n", next).replace("\n", "\n      "));
         }

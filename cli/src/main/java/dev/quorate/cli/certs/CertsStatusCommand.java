@@ -31,7 +31,7 @@ import java.util.Locale;
                     + " unreachable, or the serial of a different certificate.",
             "Exits with 3 if a certificate is due for renewal, a member serves a different"
                     + " certificate, or a member is unreachable. Exits with 4 if a certificate is"
-                    + " expired, unusable or untrusted."
+                    + " expired, not yet valid, unusable or untrusted."
         },
         footer = {"  quorate certs status -c prod", "  quorate certs status -c prod -o json"})
 public final class CertsStatusCommand extends BaseCommand {
@@ -82,7 +82,11 @@ public final class CertsStatusCommand extends BaseCommand {
             var served = item.served().map(this::served).orElse("");
             if (item.status() instanceof Usable usable) {
                 var remaining =
-                        CertificateInfo.expired(usable) ? "expired" : Text.age(usable.remaining());
+                        CertificateInfo.expired(usable)
+                                ? "expired"
+                                : usable.invalid().isPresent()
+                                        ? "not yet valid"
+                                        : Text.age(usable.remaining());
                 table.row(
                         kind,
                         usable.owner(),

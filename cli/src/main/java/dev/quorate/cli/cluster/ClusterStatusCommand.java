@@ -30,8 +30,9 @@ import java.time.Duration;
             "Works without quorum and does not contact the backup store. Use -o wide for IDs, Raft"
                     + " indexes and the certificate expiry.",
             "The exit code follows the verdict: 0 HEALTHY, 3 DEGRADED, 4 CRITICAL (quorum is lost,"
-                    + " or the RPO or RTO objective is missed), 10 UNKNOWN (no member responds)."
-                    + " Warnings do not change it. Set NO_COLOR to disable color."
+                + " etcd rejects writes, a certificate is outside its validity, or the RPO or RTO"
+                + " objective is missed), 10 UNKNOWN (no member responds). Warnings do not change"
+                + " it. Set NO_COLOR to disable color."
         },
         footer = {
             "  quorate cluster status prod",
@@ -46,7 +47,9 @@ public final class ClusterStatusCommand extends BaseCommand {
             names = "--deadline",
             paramLabel = "DURATION",
             converter = DurationOption.class,
-            description = "Time that each member has to respond (default: 1500ms)")
+            description =
+                    "Time that each member has to respond; a probe that times out is retried once"
+                            + " (default: 1s)")
     private Duration deadline = StatusService.PROBE_TIMEOUT;
 
     @Mixin private ClusterOption option;
@@ -59,13 +62,19 @@ public final class ClusterStatusCommand extends BaseCommand {
         return ExitCode.of(status.health());
     }
 
-    /// Returns whether a longer deadline could help. It cannot if too few members are running.
+    /// Returns whether a longer deadline could help. It cannot if too few members are running, or
+    /// if they failed for another reason, such as TLS.
     private static boolean deadlineMayBeTooShort(ClusterStatus status) {
         var late =
                 status.members().stream()
                         .filter(member ->
                                 member.state() == State.SLOW
-                                        || member.state() == State.UNRESPONSIVE)
+                                        || member.state() == State.UNRESPONSIVE
+                                        || (member.state() == State.UNREACHABLE
+                                                && member.problem()
+                                                        .filter(problem ->
+                                                                problem.contains("timed out"))
+                                                        .isPresent()))
                         .count();
         return status.members().isEmpty()
                 ? status.conditions().stream()

@@ -116,6 +116,10 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         };
     }
 
+    private boolean has(Condition.Type type) {
+        return status.conditions().stream().anyMatch(condition -> condition.type() == type);
+    }
+
     private String quorum() {
         if (status.clusterId().isEmpty()) {
             return "unknown";
@@ -130,9 +134,9 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         var lowerBound =
                 quorum.healthy() > 0
                         && quorum.healthy() < quorum.voters()
-                        && status.conditions().stream()
-                                .anyMatch(condition ->
-                                        condition.type() == Condition.Type.MEMBER_UNREACHABLE);
+                        && (has(Condition.Type.MEMBER_UNREACHABLE)
+                                || (quorum.failureTolerance() < 0
+                                        && !has(Condition.Type.QUORUM_LOST)));
         return "%s%d/%d healthy, %d required, %s%s"
                 .formatted(
                         lowerBound ? "at least " : "",
@@ -146,18 +150,19 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     /// Reports the largest database, because etcd enforces the quota per member.
     private String database() {
         var quota = status.spec().etcd().quotaBytes();
+        var revision = status.revision().map(Object::toString).orElse("unknown");
         return status.members().stream()
                 .flatMap(member -> member.dbSize().stream())
                 .max(Comparator.naturalOrder())
                 .map(size ->
                         status.spec().external().isPresent()
-                                ? "%s, revision %d".formatted(Text.size(size), status.revision())
-                                : "%s of %s (%d%%), revision %d"
+                                ? "%s, revision %s".formatted(Text.size(size), revision)
+                                : "%s of %s (%d%%), revision %s"
                                         .formatted(
                                                 Text.size(size),
                                                 Text.size(quota),
                                                 size * 100 / quota,
-                                                status.revision()))
+                                                revision))
                 .orElse("unknown");
     }
 

@@ -2,6 +2,7 @@ package dev.quorate.daemon.metrics;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.StoreProbeResult;
+import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Conditions;
 import dev.quorate.app.status.RecoveryStatus;
@@ -9,13 +10,13 @@ import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
-import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.file.FileClusterState;
@@ -28,7 +29,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,14 +39,18 @@ import java.util.TreeMap;
 public final class ClusterCollector implements ReconcileListener {
     static final List<String> KINDS = List.of("healthy", "acting", "waiting", "refused");
 
+    /// Without a probe, an idle cluster would notice a store outage only at its next snapshot.
+    public static final Duration STORE_PROBE_INTERVAL = Duration.ofSeconds(15);
+
     private static final Logger LOG = LoggerFactory.getLogger(ClusterCollector.class);
 
-    /// Certificates are valid for months, and reading those of many clusters is slow.
+    /// Certificates are valid for months, and reading those of many clusters is slow. They are also
+    /// read after each operation, which may have been a renewal.
     private static final Duration CERTIFICATE_READ_INTERVAL = Duration.ofMinutes(5);
 
-    /// The store is probed once a minute. A probe that hangs reports nothing, so an old result
-    /// counts as unreachable.
-    private static final Duration STORE_PROBE_MAX_AGE = Duration.ofMinutes(3);
+    /// A probe that hangs reports nothing, so a result counts as unreachable once the next is well
+    /// overdue.
+    private static final Duration STORE_PROBE_MAX_AGE = STORE_PROBE_INTERVAL.plusSeconds(25);
 
     private final FileClusterState state;
     private final InstantSource clock;
@@ -75,7 +79,8 @@ public final class ClusterCollector implements ReconcileListener {
     public void observed(ClusterSpec spec, ClusterView view, Duration took) {
         progressed();
         probeDurations.add(took);
-        var read = due() ? readCertificates(spec) : certificates();
+        // An external cluster has one certificate, which its owner renews without an operation.
+        var read = due() || spec.external().isPresent() ? readCertificates(spec) : certificates();
         synchronized (this) {
             probe = Optional.of(new ClusterSample.Probe(spec, view));
             certificates = read;
@@ -99,13 +104,7 @@ public final class ClusterCollector implements ReconcileListener {
             certificatesRead = System.nanoTime();
         }
         try {
-            if (spec.external().isPresent()) {
-                return Conditions.externalCertificate(spec, now).stream().toList();
-            }
-            return CertificateStatus.of(ClusterPki.open(state.pki()), now).stream()
-                    .filter(Usable.class::isInstance)
-                    .map(Usable.class::cast)
-                    .toList();
+            return CertificateValidity.read(spec, ClusterPki.open(state.pki()), now);
         } catch (OperatorException | IOException unreadable) {
             LOG.atWarn()
                     .addKeyValue("cluster", state.name())
@@ -125,6 +124,7 @@ public final class ClusterCollector implements ReconcileListener {
     @Override
     public synchronized void read(List<Operation> journal) {
         operations = List.copyOf(journal);
+        certificatesRead = System.nanoTime() - CERTIFICATE_READ_INTERVAL.toNanos();
     }
 
     /// Counts a failed reconcile pass.
@@ -150,7 +150,9 @@ public final class ClusterCollector implements ReconcileListener {
         var view = probe.map(ClusterSample.Probe::view);
         if (view.filter(last -> !last.answers().isEmpty()).isEmpty()) {
             var cause =
-                    failure.or(() -> view.map(ClusterCollector::silence))
+                    failure.or(() ->
+                                    view.map(last ->
+                                            "no member is responding" + last.endpointProblem()))
                             .or(() -> decision.map(ReconcileStatus::text));
             return Optional.of(
                     cause.map(text ->
@@ -165,17 +167,6 @@ public final class ClusterCollector implements ReconcileListener {
                 .map(text ->
                         ServiceStatus.failing(
                                 "cannot use the backup store of %s: %s".formatted(name, text)));
-    }
-
-    private static String silence(ClusterView view) {
-        return "no member is responding"
-                + view.hosts().stream()
-                        .findFirst()
-                        .map(host ->
-                                host.probe() instanceof ProbeResult.NoResponse(var reason)
-                                        ? ": " + reason
-                                        : "")
-                        .orElseGet(view::endpointProblem);
     }
 
     /// Records the result of a backup store probe.
@@ -211,10 +202,34 @@ public final class ClusterCollector implements ReconcileListener {
         }
     }
 
+    /// Returns the current conditions, or empty if they are unknown. Only active clusters are
+    /// probed.
+    public Optional<List<Condition>> conditions() {
+        return read(
+                () -> {
+                    var lifecycle = state.record().state();
+                    var last = lastProbe();
+                    if (lifecycle != State.ACTIVE) {
+                        return Optional.of(Conditions.lifecycle(lifecycle).stream().toList());
+                    }
+                    return last.isEmpty()
+                            ? Optional.empty()
+                            : conditions(RecoveryStatus.of(state, last.get().spec(), true, clock));
+                },
+                Optional.empty());
+    }
+
     private Optional<List<Condition>> conditions(RecoveryStatus recovery) throws IOException {
-        var expiry = certificates().stream().map(Usable::notAfter).min(Comparator.naturalOrder());
+        // Until the first probe of the store has finished, the previous daemon's result applies.
+        var probed = store();
+        var failure =
+                probed.isEmpty()
+                        ? ActiveConditions.store(state)
+                        : probed.get()
+                                .problem()
+                                .map(problem -> Conditions.store(state.name(), problem));
         var view = lastProbe().orElseThrow().view();
-        return Optional.of(Conditions.of(state, view, recovery, expiry));
+        return Optional.of(Conditions.of(state, view, recovery, certificates(), failure));
     }
 
     private ClusterSample.Stored stored() {
@@ -226,7 +241,7 @@ public final class ClusterCollector implements ReconcileListener {
                                         () ->
                                                 Optional.of(
                                                         RecoveryStatus.of(
-                                                                state, probe.spec(), true, now)),
+                                                                state, probe.spec(), true, clock)),
                                         Optional.empty()));
         return new ClusterSample.Stored(
                 now,

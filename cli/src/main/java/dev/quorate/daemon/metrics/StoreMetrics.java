@@ -18,7 +18,7 @@ final class StoreMetrics {
             List.of(
                     gauge(
                             "quorate_repo_up",
-                            "1 if the backup store is reachable; probed once a minute",
+                            "1 if the backup store is reachable; probed every 15 seconds",
                             sample -> sample.stored().store(),
                             probe -> probe.reachable() ? 1 : 0),
                     gauge(

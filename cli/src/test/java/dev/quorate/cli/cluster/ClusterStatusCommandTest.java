@@ -8,6 +8,7 @@ import dev.quorate.cli.Shell;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.startup.TrainingCluster;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -110,7 +111,7 @@ class ClusterStatusCommandTest {
     @CsvSource({
         "0, HEALTHY, 0, DaemonNotRunning",
         "1, DEGRADED, 3, MemberUnhealthy",
-        "2, CRITICAL, 4, QuorumLost",
+        "2, DEGRADED, 3, MemberUnhealthy",
         "3, UNKNOWN, 10, Unreachable"
     })
     void verdictAndExitCodeFollowTheNumberOfFailedMembers(
@@ -155,6 +156,34 @@ class ClusterStatusCommandTest {
                 });
     }
 
+    /// The remaining member serves a linearizable read, so the others must be working.
+    @Test
+    void silentMembersAreUnreachableAndNoReasonForAChange() throws IOException {
+        disconnect(2);
+        var status = expectVerdict("DEGRADED", 3, "MemberUnhealthy");
+        assertThat(status.path("members").findValuesAsString("state"))
+                .containsExactly("HEALTHY", "UNREACHABLE", "UNREACHABLE");
+        assertThat(status.path("next").asString().lines())
+                .hasSize(2)
+                .allMatch(line -> line.startsWith("quorate member logs "));
+        assertThat(status(false, "")).contains("at least 1/3 healthy");
+    }
+
+    @Test
+    void quorumIsLostIfMostMembersHaveExited() throws IOException {
+        disconnect(2);
+        try (var cluster = open()) {
+            for (var host : cluster.spec().hosts().subList(1, 3)) {
+                var running =
+                        (HostFacts.MemberProcess.Running) cluster.hosts().inspect(host).process();
+                var process = ProcessHandle.of(running.pid()).orElseThrow();
+                process.destroyForcibly();
+                process.onExit().join();
+            }
+        }
+        expectVerdict("CRITICAL", 4, "QuorumLost");
+    }
+
     @Test
     void unfinishedDestructionIsDegraded() throws IOException {
         try (var cluster = open()) {
@@ -191,7 +220,7 @@ class ClusterStatusCommandTest {
                         "automation",
                         "next");
         assertThat(status.path("conditions").path(0).propertyNames())
-                .containsExactly("type", "severity", "message", "since", "remedy");
+                .containsExactly("type", "severity", "subject", "message", "since", "remedy");
         assertThat(status.path("mode").asString()).isEqualTo("managed");
         assertThat(status.path("backup").path("store").asString())
                 .isEqualTo("file://" + shell.home().resolve("store"));

@@ -7,6 +7,7 @@ import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.host.local.ProcessStart;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
@@ -52,7 +54,9 @@ class RecoveryStatusTest {
                     """
                             .formatted(newest, suspect, good));
 
-            var recovery = RecoveryStatus.of(cluster, newest.plus(Duration.ofMinutes(5)));
+            var recovery =
+                    RecoveryStatus.of(
+                            cluster, InstantSource.fixed(newest.plus(Duration.ofMinutes(5))));
 
             assertThat(recovery.objectiveMissed()).isEqualTo(suspect);
             assertThat(recovery.restorable()).contains("revision " + (suspect ? 30 : 41));
@@ -106,6 +110,42 @@ class RecoveryStatusTest {
                     .contains("\"archiving\":false");
             assertThat(StatusView.archiving(recovery)).contains("FAILING (revision 41)");
             assertThat(recovery.archiveProblem()).contains("the store does not answer");
+        }
+    }
+
+    /// The archiver publishes a mark after the command has started, and the command is then paused.
+    @Test
+    void archiveMarkThatIsNewerThanTheCommandCounts() throws Exception {
+        var shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var start = cluster.record().createdAt().plus(Duration.ofHours(1));
+            var mark = start.plusSeconds(1);
+            ArchiverHeartbeat.write(
+                    cluster.state(),
+                    new ArchiverStatus(
+                            ArchiverStatus.State.STREAMING,
+                            Optional.empty(),
+                            9,
+                            9,
+                            9,
+                            Optional.of(mark),
+                            0,
+                            0,
+                            0,
+                            1,
+                            List.of(),
+                            Optional.empty(),
+                            0,
+                            ArchiverStatus.Uploads.NONE,
+                            false,
+                            Optional.empty()),
+                    mark);
+            var times = List.of(start, start.plusSeconds(60)).iterator();
+            assertThat(RecoveryStatus.of(cluster, times::next).rpo()).isZero();
+            // A mark that is still in the future comes from a clock that ran ahead.
+            assertThat(RecoveryStatus.of(cluster, InstantSource.fixed(start)).rpo())
+                    .isEqualTo(Duration.ofHours(1));
         }
     }
 

@@ -241,11 +241,11 @@ class MetricsServerTest {
                 .contains(
                         condition("degraded", "MemberUnhealthy", 1),
                         condition("degraded", "NoFailureTolerance", 1),
-                        condition("degraded", "Alarm", 1),
+                        condition("critical", "Alarm", 1),
                         condition("warning", "DrillFailed", 1),
                         condition("critical", "QuorumLost", 0),
-                        health("degraded", 1),
-                        health("critical", 0));
+                        health("degraded", 0),
+                        health("critical", 1));
         collector.observed(known.spec(), known.view(1), Duration.ofMillis(3));
         assertThat(scrape())
                 .contains(

@@ -23,6 +23,7 @@ import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Intent;
@@ -312,7 +313,8 @@ public final class Cluster implements AutoCloseable {
         return context.owner();
     }
 
-    /// Observes all hosts and members, and marks rolled-back data as corrupt.
+    /// Observes all hosts and members, and marks rolled-back data as corrupt. A call that times out
+    /// is retried once.
     public ClusterView observe(Duration deadline) throws IOException, InterruptedException {
         return observe(spec(), deadline);
     }
@@ -323,7 +325,8 @@ public final class Cluster implements AutoCloseable {
         return observe(spec, deadline, Observer.Purpose.CHANGE);
     }
 
-    /// Observes the cluster for a report. A dead server delays it by no more than the deadline.
+    /// Observes the cluster for a report. A dead server delays it by no more than the deadline and
+    /// its retry.
     public ClusterView observeForStatus(Duration deadline)
             throws IOException, InterruptedException {
         return observe(spec(), deadline, Observer.Purpose.STATUS);
@@ -338,14 +341,16 @@ public final class Cluster implements AutoCloseable {
         // rollback.
         var seen = state.appliedIndexes();
         return RollbackDetector.markRolledBack(
-                context.observer(spec).observe(spec, owner(), deadline, purpose),
+                context.observer(spec, true).observe(spec, owner(), deadline, purpose),
                 seen,
                 ConditionTracker.conditions(state));
     }
 
     private ClusterView observe(ExternalSpec spec, Duration deadline)
             throws IOException, InterruptedException {
-        var observer = new ExternalObserver(etcd, spec.endpoints(), clock, context.fanOut());
+        var observer =
+                new ExternalObserver(
+                        new Probes(etcd, true), spec.endpoints(), clock, context.fanOut());
         var known = knownMembers();
         var view = observer.observe(known, deadline);
         var updated = observer.update(known, view);
@@ -362,13 +367,23 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Previews the steps that this intent would take now.
+    ///
+    /// Refuses at once if a certificate is outside its validity, because waiting for the members
+    /// would not help. Starting and stopping processes needs no TLS.
     public PlanPreview preview(Intent intent, ClusterSpec wanted)
             throws IOException, InterruptedException {
         requireManaged();
         var now = clock.instant();
         var seen = state.appliedIndexes();
-        var view = context.observer(wanted).observe(wanted, owner(), ProbeTimeout.NORMAL);
-        return PlanPreview.of(wanted, view, history(intent, seen, now), now);
+        var view = context.observer(wanted, true).observe(wanted, owner(), ProbeTimeout.NORMAL);
+        var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
+        var steps =
+                intent instanceof Intent.Start ? preview.steps() : preview.steps().subList(0, 0);
+        return CertificateValidity.check(
+                        wanted, CertificateValidity.read(wanted, pki, now), view, now)
+                .filter(_ -> !(intent instanceof Intent.Stop || intent instanceof Intent.Destroy))
+                .map(refusal -> new PlanPreview(steps, refusal))
+                .orElse(preview);
     }
 
     /// Returns the history that a decision would be based on now.

@@ -19,6 +19,7 @@ import dev.quorate.manager.observe.ExpectedOwner;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
@@ -82,9 +83,10 @@ public record ClusterContext(
         return new ExpectedOwner(subject.managerUid(), state.record().uid());
     }
 
-    Observer observer(ClusterSpec spec) {
+    /// @param retry false for a loop; see [Probes]
+    Observer observer(ClusterSpec spec, boolean retry) {
         return new Observer(
-                etcd,
+                new Probes(etcd, retry),
                 hosts,
                 clock,
                 fanOut,
@@ -153,7 +155,7 @@ public record ClusterContext(
         var indexes = new TreeMap<>(state.appliedIndexes());
         var historyBuilder = historyBuilder(indexes);
         var owner = owner();
-        var observer = observer(spec);
+        var observer = observer(spec, false);
         var probeTimeout = new ProbeTimeout(request.intent());
         var steady = clock.steady();
         var begun = steady.instant();

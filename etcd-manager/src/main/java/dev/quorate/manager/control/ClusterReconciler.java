@@ -257,7 +257,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     private Observer observer(ClusterSpec spec) {
         var known = cachedObserver;
         if (known == null || !known.spec().equals(spec)) {
-            known = new CachedObserver(spec, cluster.observer(spec));
+            known = new CachedObserver(spec, cluster.observer(spec, false));
             cachedObserver = known;
         }
         return known.observer();

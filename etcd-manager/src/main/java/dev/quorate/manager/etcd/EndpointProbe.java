@@ -19,9 +19,20 @@ public record EndpointProbe(
         boolean linearizable,
         boolean serializable,
         List<String> alarms,
-        String problem) {
+        String problem,
+        boolean timedOut) {
     public EndpointProbe {
         alarms = List.copyOf(alarms);
+    }
+
+    /// Creates a result in which no check timed out.
+    public EndpointProbe(
+            Optional<Status> status,
+            boolean linearizable,
+            boolean serializable,
+            List<String> alarms,
+            String problem) {
+        this(status, linearizable, serializable, alarms, problem, false);
     }
 
     /// Returns the result for a member that did not respond at all.

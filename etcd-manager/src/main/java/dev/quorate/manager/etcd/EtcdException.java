@@ -2,6 +2,9 @@ package dev.quorate.manager.etcd;
 
 /// A failed call to an etcd endpoint. The caller decides what it means for the cluster.
 public final class EtcdException extends Exception {
+    /// Part of the message if the endpoint's certificate has expired or is not yet valid.
+    public static final String INVALID_CERTIFICATE = "TLS failed: the server certificate";
+
     private final Kind kind;
 
     public EtcdException(Kind kind, String message, Throwable cause) {

@@ -137,13 +137,15 @@ public record ClusterView(
                 .toList();
     }
 
-    /// Returns why the first endpoint of an external cluster did not respond, after a colon, or an
-    /// empty string.
+    /// Returns why the first silent endpoint did not respond, after a colon, or an empty string.
     public String endpointProblem() {
-        return endpoints.stream()
-                .filter(at -> at.answered().isEmpty())
+        return Stream.concat(
+                        hosts.stream().flatMap(at -> at.probeError().stream()),
+                        endpoints.stream()
+                                .filter(at -> at.answered().isEmpty())
+                                .map(EndpointView::problem))
                 .findFirst()
-                .map(at -> ": " + at.problem())
+                .map(problem -> ": " + problem)
                 .orElse("");
     }
 

@@ -1,7 +1,6 @@
 package dev.quorate.manager.observe;
 
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.observe.Membership.Member;
@@ -30,21 +29,14 @@ import java.util.stream.Stream;
 /// may be unreachable or lead to a different etcd: every k0s member advertises 127.0.0.1.
 ///
 /// @param seeds the endpoints in the spec
-public record ExternalObserver(Etcd etcd, List<URI> seeds, InstantSource clock, FanOut fanOut) {
+public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock, FanOut fanOut) {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalObserver.class);
 
     private static final Duration FORMER_PERIOD = Duration.ofDays(1);
 
     /// @param deadline the timeout for each call to a member
     public ClusterView observe(KnownMembers known, Duration deadline) throws InterruptedException {
-        var first = probe(trusted(known), deadline);
-        // On a busy machine, the first attempt can spend its whole deadline on setting up the
-        // connection.
-        var late =
-                first.stream()
-                        .noneMatch(at ->
-                                at.probe() instanceof Answered status && status.linearizable());
-        var trusted = preferredFirst(late ? probe(trusted(known), deadline) : first, known);
+        var trusted = preferredFirst(probe(trusted(known), deadline), known);
         var clusterId =
                 trusted.getFirst().answered().map(Answered::clusterId).orElse(known.clusterId());
         var endpoints = new ArrayList<>(ofCluster(trusted, clusterId));

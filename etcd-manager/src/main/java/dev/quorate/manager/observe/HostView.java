@@ -207,6 +207,13 @@ public record HostView(
                 : Optional.empty();
     }
 
+    /// Returns why the client endpoint did not respond, if it did not.
+    public Optional<String> probeError() {
+        return probe instanceof ProbeResult.NoResponse(var reason)
+                ? Optional.of(reason)
+                : Optional.empty();
+    }
+
     public Optional<ProbeResult.Answered> answered() {
         return probe instanceof ProbeResult.Answered result
                 ? Optional.of(result)

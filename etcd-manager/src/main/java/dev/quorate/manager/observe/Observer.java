@@ -68,7 +68,7 @@ public final class Observer {
     /// restart the grace period.
     private static final Duration WITNESS_AGE_MAX = Duration.ofSeconds(30);
 
-    private final Etcd etcd;
+    private final Probes etcd;
     private final Host hosts;
     private final InstantSource clock;
     private final FanOut fanOut;
@@ -100,8 +100,8 @@ public final class Observer {
         /// before.
         MONITOR,
 
-        /// Reporting to an operator. A server has no more time than its member, and silence is not
-        /// confirmed from other servers.
+        /// Reporting to an operator. A server has no more time than both probes of its member, and
+        /// silence is not confirmed from other servers.
         STATUS
     }
 
@@ -109,12 +109,12 @@ public final class Observer {
 
     public Observer(
             Etcd etcd, Host hosts, InstantSource clock, FanOut fanOut, ExpectedFlags expected) {
-        this(etcd, hosts, clock, fanOut, expected, Optional::empty);
+        this(new Probes(etcd, false), hosts, clock, fanOut, expected, Optional::empty);
     }
 
     /// @param recordedClusterId provides etcd's cluster ID if no identity record can be read
     public Observer(
-            Etcd etcd,
+            Probes etcd,
             Host hosts,
             InstantSource clock,
             FanOut fanOut,
@@ -129,7 +129,7 @@ public final class Observer {
     }
 
     /// @param deadline the timeout for each call to a member. While the members agree on the
-    ///   leader, an observation takes at most three timeouts plus the disk inspection.
+    ///   leader, an observation makes at most three calls in sequence, plus the disk inspection.
     public ClusterView observe(ClusterSpec spec, ExpectedOwner owner, Duration deadline)
             throws InterruptedException {
         return observe(spec, owner, deadline, Purpose.CHANGE);
@@ -314,7 +314,9 @@ public final class Observer {
                         var facts =
                                 hosts.inspect(
                                         host,
-                                        purpose == Purpose.STATUS ? deadline : INSPECTION_MAX);
+                                        purpose == Purpose.STATUS
+                                                ? deadline.plus(Probes.retryDeadline(deadline))
+                                                : INSPECTION_MAX);
                         if (facts.isPresent()) {
                             inspections.put(
                                     host, facts.get(), probe.of(Optional.empty()), clock.instant());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.FakeEtcdServer;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -35,6 +38,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Observes three local hosts, of which the first has a responding member.
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
@@ -180,6 +184,47 @@ class ObserverTest {
 
         assertThat(view.hosts().getFirst().probe()).isInstanceOf(ProbeResult.NoResponse.class);
         assertThat(view.membership()).isEmpty();
+    }
+
+    @Test
+    void retriesEachCallThatTimesOutOnceUnlessALoopObserves() throws Exception {
+        var once = observeWithTimeouts(1, true);
+        assertThat(once.members().getFirst().state()).isEqualTo(State.HEALTHY);
+        assertThat(observeWithTimeouts(2, true).hosts().getFirst().probeError().orElseThrow())
+                .contains("timed out");
+        assertThat(observeWithTimeouts(1, false).answers()).isEmpty();
+    }
+
+    /// Leaves no time for the first attempts of each call to the responding member.
+    private ClusterView observeWithTimeouts(int count, boolean retry) throws Exception {
+        var attempts = new ConcurrentHashMap<String, Integer>();
+        var late =
+                (Etcd)
+                        Proxy.newProxyInstance(
+                                Etcd.class.getClassLoader(),
+                                new Class<?>[] {Etcd.class},
+                                (_, method, arguments) -> {
+                                    var attempt =
+                                            attempts.merge(
+                                                    method.getName() + arguments[0],
+                                                    1,
+                                                    Integer::sum);
+                                    arguments[arguments.length - 1] =
+                                            attempt <= count ? Duration.ofNanos(1) : DEADLINE;
+                                    try {
+                                        return method.invoke(etcd, arguments);
+                                    } catch (InvocationTargetException failed) {
+                                        throw failed.getCause();
+                                    }
+                                });
+        return new Observer(
+                        new Probes(late, retry),
+                        hosts,
+                        InstantSource.system(),
+                        FanOut.threads(3),
+                        (_, _) -> List.of(),
+                        Optional::empty)
+                .observe(spec, OWNER, DEADLINE);
     }
 
     private static void expectNoLoss(ClusterView view) {

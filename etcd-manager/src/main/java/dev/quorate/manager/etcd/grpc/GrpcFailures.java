@@ -9,6 +9,8 @@ import io.grpc.StatusException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -137,11 +139,23 @@ final class GrpcFailures {
                                     .formatted(where, call, Text.duration(deadline))
                             : "%s: %s: %s".formatted(where, call, errorText(status));
             case UNREACHABLE -> "cannot reach %s: %s".formatted(where, errorText(status));
-            case UNTRUSTED, DENIED, OUT_OF_RANGE, OTHER ->
+            case UNTRUSTED -> "%s: %s".formatted(where, tlsFailure(status));
+            case DENIED, OUT_OF_RANGE, OTHER ->
                     "%s: %s: %s".formatted(where, call, errorText(status));
             case UNSUPPORTED ->
                     "%s: %s is not supported by this etcd version".formatted(where, call);
         };
+    }
+
+    /// The JDK's own text for a certificate outside its validity is only `NotAfter: DATE`.
+    private static String tlsFailure(Status status) {
+        var text = errorText(status);
+        if (causes(status).anyMatch(CertificateExpiredException.class::isInstance)) {
+            return "%s has expired (%s)".formatted(EtcdException.INVALID_CERTIFICATE, text);
+        }
+        return causes(status).anyMatch(CertificateNotYetValidException.class::isInstance)
+                ? "%s is not yet valid (%s)".formatted(EtcdException.INVALID_CERTIFICATE, text)
+                : "TLS failed: " + text;
     }
 
     private static Stream<Throwable> causes(Status status) {

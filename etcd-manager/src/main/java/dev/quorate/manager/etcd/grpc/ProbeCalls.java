@@ -2,6 +2,7 @@ package dev.quorate.manager.etcd.grpc;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.proto.KVGrpc;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
 import dev.quorate.manager.etcd.proto.StatusRequest;
@@ -29,7 +30,7 @@ final class ProbeCalls {
 
     /// @param status present only for the status request
     /// @param problem empty if the call succeeded
-    private record Part(Optional<EndpointProbe.Status> status, String problem) {
+    private record Part(Optional<EndpointProbe.Status> status, String problem, boolean timedOut) {
         boolean succeeded() {
             return problem.isEmpty();
         }
@@ -54,7 +55,8 @@ final class ProbeCalls {
                             .map(Part::problem)
                             .filter(text -> !text.isEmpty())
                             .findFirst()
-                            .orElse(""));
+                            .orElse(""),
+                    parts.stream().anyMatch(Part::timedOut));
         }
     }
 
@@ -65,7 +67,7 @@ final class ProbeCalls {
                             MaintenanceGrpc.getStatusMethod(),
                             StatusRequest.getDefaultInstance(),
                             options);
-            return new Part(Optional.of(ResponseMapper.status(answer)), "");
+            return new Part(Optional.of(ResponseMapper.status(answer)), "", false);
         } catch (StatusException e) {
             return failed("status", e);
         }
@@ -83,11 +85,14 @@ final class ProbeCalls {
                 return failed(serializable ? "serializable read" : "linearizable read", e);
             }
         }
-        return new Part(Optional.empty(), "");
+        return new Part(Optional.empty(), "", false);
     }
 
     private Part failed(String call, StatusException failure) {
         var problem = GrpcFailures.of(endpoint, call, deadline, failure);
-        return new Part(Optional.empty(), GrpcFailures.reason(problem));
+        return new Part(
+                Optional.empty(),
+                GrpcFailures.reason(problem),
+                problem.kind() == EtcdException.Kind.DEADLINE);
     }
 }

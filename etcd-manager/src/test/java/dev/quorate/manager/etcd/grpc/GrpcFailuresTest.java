@@ -65,7 +65,10 @@ class GrpcFailuresTest {
         var problem = of(handshake);
 
         assertThat(problem.kind()).isEqualTo(Kind.UNTRUSTED);
-        assertThat(problem).hasMessage("10.0.0.1:2379: status: NotAfter: yesterday");
+        assertThat(problem)
+                .hasMessage(
+                        "10.0.0.1:2379: TLS failed: the server certificate has expired (NotAfter:"
+                                + " yesterday)");
     }
 
     @Test

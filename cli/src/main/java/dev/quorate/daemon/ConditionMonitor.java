@@ -1,0 +1,90 @@
+package dev.quorate.daemon;
+
+import dev.quorate.app.status.ActiveConditions;
+import dev.quorate.app.status.Condition;
+import dev.quorate.manager.state.file.FileClusterState;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Reports each condition of one cluster once when it begins and once when it ends. A condition
+/// begins when two consecutive checks find it, so that one late probe is not reported.
+final class ConditionMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(ConditionMonitor.class);
+
+    private final FileClusterState state;
+    private final Consumer<Transition> listener;
+    private List<Condition> active;
+    private List<Condition> stored;
+    private List<Condition> previous = List.of();
+
+    /// The beginning or the end of a condition.
+    record Transition(String cluster, Condition condition, boolean ended) {}
+
+    ConditionMonitor(FileClusterState state, Consumer<Transition> listener) throws IOException {
+        this.state = state;
+        this.listener = listener;
+        this.active = ActiveConditions.read(state);
+        this.stored = active;
+    }
+
+    /// Reports the differences from the last check, even if they cannot be stored.
+    synchronized void check(List<Condition> found, Instant now) {
+        report(found, now);
+        try {
+            if (!active.equals(stored)) {
+                ActiveConditions.write(state, active);
+                stored = active;
+            }
+        } catch (IOException failed) {
+            LOG.debug("cannot store the conditions of {}", state.name(), failed);
+        }
+    }
+
+    /// Like [#check], but does not write to the state directory.
+    synchronized void report(List<Condition> found, Instant now) {
+        active.stream()
+                .filter(old -> find(old, found).isEmpty())
+                .forEach(old -> listener.accept(new Transition(state.name(), old, true)));
+        var next = new ArrayList<Condition>();
+        for (var condition : found) {
+            var known = find(condition, active);
+            if (known.isPresent() || find(condition, previous).isPresent()) {
+                next.add(condition.withSince(known.orElse(condition).since().orElse(now)));
+                if (known.isEmpty()) {
+                    listener.accept(new Transition(state.name(), next.getLast(), false));
+                }
+            }
+        }
+        active = next;
+        previous = found;
+    }
+
+    /// Ignores the message, which may contain an age or a changing error.
+    private static Optional<Condition> find(Condition wanted, List<Condition> all) {
+        return all.stream()
+                .filter(each ->
+                        each.type() == wanted.type() && each.subject().equals(wanted.subject()))
+                .findFirst();
+    }
+
+    static void log(Transition transition) {
+        var condition = transition.condition();
+        var event =
+                (transition.ended() || !condition.needsAttention() ? LOG.atInfo() : LOG.atWarn())
+                        .addKeyValue("cluster", transition.cluster())
+                        .addKeyValue("condition", condition.type().text())
+                        .addKeyValue("severity", condition.severity().text());
+        if (!transition.ended() && condition.remedy().isPresent()) {
+            event = event.addKeyValue("next", condition.remedy().get());
+        }
+        event.log("condition {}: {}", transition.ended() ? "ended" : "began", condition.message());
+    }
+}

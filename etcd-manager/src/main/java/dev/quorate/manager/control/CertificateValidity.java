@@ -1,0 +1,95 @@
+package dev.quorate.manager.control;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Text;
+import dev.quorate.certs.CertificateStatus;
+import dev.quorate.certs.CertificateStatus.Kind;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.EndpointView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Finds the certificates that break a cluster's connections because they have expired or are not
+/// yet valid. Commands and the daemon share this check.
+public final class CertificateValidity {
+    /// The remedy for a CA, which Quorate cannot renew.
+    public static final String CA_REMEDY =
+            "timedatectl  # check this machine's clock, and correct it if it is wrong\n"
+                    + "if the clock is correct, restore into a new cluster, which gets new CAs";
+
+    private CertificateValidity() {}
+
+    /// Reads the certificates of a managed cluster, or the client certificate of an external one.
+    public static List<Usable> read(ClusterSpec spec, ClusterPki pki, Instant now)
+            throws IOException {
+        if (spec.external().isEmpty()) {
+            return CertificateStatus.withoutKeys(pki, now);
+        }
+        var client = spec.external().flatMap(ExternalSpec::client);
+        return client.isEmpty()
+                ? List.of()
+                : CertificateStatus.ofExternal(client.get().certFile(), now).stream().toList();
+    }
+
+    /// Returns the first invalid certificate on disk, or else one that a member served.
+    ///
+    /// Members on unreachable hosts are ignored. `certs renew` skips them, so they would block
+    /// their own replacement.
+    public static Optional<Refuse> check(
+            ClusterSpec spec, List<Usable> certificates, ClusterView view, Instant now) {
+        var hosts =
+                view.hosts().stream()
+                        .filter(at -> at.identity().filter(DataOwner::ours).isPresent())
+                        .toList();
+        var members = hosts.stream().map(at -> at.identity().orElseThrow().member()).toList();
+        var renew =
+                spec.external().isPresent()
+                        ? "check this machine's clock; if it is correct, renew the certificate with"
+                                + " the tool that issued it"
+                        : "quorate certs renew -c %s  # if this machine's clock is correct"
+                                .formatted(spec.name());
+        for (var certificate : certificates) {
+            var needed =
+                    switch (certificate.kind()) {
+                        case CA -> true;
+                        case PEER, SERVER -> members.contains(certificate.owner());
+                        case CLIENT -> certificate.owner().equals(ClusterPki.OWN_CLIENT);
+                    };
+            var invalid = certificate.invalidAt(now);
+            if (needed && invalid.isPresent()) {
+                var label =
+                        spec.external()
+                                .flatMap(ExternalSpec::client)
+                                .map(client -> "the client certificate " + client.certFile())
+                                .orElse(certificate.label());
+                var problem =
+                        "TLS connections fail: %s %s (the time is now %s)"
+                                .formatted(label, invalid.get(), Text.time(now));
+                return Optional.of(
+                        certificate.kind() == Kind.CA
+                                ? new Refuse(ErrorCode.CERT_CA_EXPIRED, problem, CA_REMEDY)
+                                : new Refuse(ErrorCode.CERT_EXPIRED, problem, renew));
+            }
+        }
+        return Stream.concat(
+                        hosts.stream().map(HostView::probe),
+                        view.endpoints().stream().map(EndpointView::probe))
+                .map(probe -> probe instanceof NoResponse(var reason) ? reason : "")
+                .filter(reason -> reason.contains(EtcdException.INVALID_CERTIFICATE))
+                .findFirst()
+                .map(reason -> new Refuse(ErrorCode.CERT_EXPIRED, reason, renew));
+    }
+}
