@@ -94,7 +94,7 @@ final class HelpLayout {
                                     new Group("Help and setup", "demo completion version")),
                     "quorate cluster",
                             List.of(
-                                    new Group("Inspect", "status list history env"),
+                                    new Group("Inspect", "status list history env endpoints"),
                                     new Group("Existing clusters", "adopt forget"),
                                     new Group(
                                             "Create and change",

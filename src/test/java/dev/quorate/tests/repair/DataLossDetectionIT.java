@@ -51,8 +51,12 @@ class DataLossDetectionIT {
         var disk = new Disk(fixture.cluster(), "local-1");
         try (var writer = RecordingWriter.to(fixture.cluster())) {
             var older = disk.copy();
-            var before = on("local-1").path("appliedIndex").asLong();
-            assertThat(before).isPositive();
+            long before =
+                    Awaitility.await("the member's applied index")
+                            .atMost(Duration.ofMinutes(1))
+                            .until(
+                                    () -> on("local-1").path("appliedIndex").asLong(0),
+                                    index -> index > 0);
             Awaitility.await("the daemon records an applied index newer than the copy")
                     .atMost(Duration.ofMinutes(1))
                     .until(() ->
