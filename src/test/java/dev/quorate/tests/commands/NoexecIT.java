@@ -121,6 +121,13 @@ class NoexecIT {
         var status = quorate.run("cluster", "status", "dev");
         assertThat(status.exitCode()).isIn(3, 4);
         assertThat(status.out()).contains(problem);
+        assertThat(
+                        daemon.awaitCondition(() ->
+                                quorate.run("daemon", "status", "-o", "wide")
+                                        .out()
+                                        .contains(problem)))
+                .isTrue();
+        quorate.run("daemon", "status").expect(3);
         assertThat(daemon.errors()).contains(problem).doesNotContain("\tat ");
     }
 

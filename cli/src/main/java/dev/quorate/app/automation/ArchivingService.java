@@ -6,6 +6,7 @@ import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.archiver.ClusterArchiver.Context;
 import dev.quorate.backup.archiver.SpoolBacklog;
+import dev.quorate.backup.format.CompressionLibrary;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
@@ -63,6 +64,8 @@ public record ArchivingService(
     public Session open(Cluster cluster, FlushSettings flush)
             throws IOException, InterruptedException {
         automation.watch().check();
+        // Without the library, each attempt would look healthy until its first segment.
+        var _ = CompressionLibrary.load();
         var store = ClusterStore.open(automation.directory(), cluster);
         var opened = false;
         try {
