@@ -82,30 +82,27 @@ record ProcessPlanner(PlanContext context) {
                         : cannotStart(host);
             }
         }
-        var down =
-                context.view().voters().stream()
-                        .filter(seen -> seen.state() == MemberView.State.CRASHED)
-                        .map(seen -> seen.member().label())
-                        .toList();
-        if (!accepted && !down.isEmpty() && context.operation().starts().isEmpty()) {
-            return new Refuse(
-                    ErrorCode.VOTERS_DOWN,
-                    "cannot restart a member while voters are not running: "
-                            + String.join(", ", down),
-                    "quorate member start %s -c %s"
-                            .formatted(String.join(" ", down), context.spec().name()));
+        var reason = "members are restarted one at a time";
+        var done = new Converged("the requested members were restarted");
+        if (!accepted) {
+            return new RollingChange(context, "restart a member")
+                    .next(
+                            pending,
+                            host ->
+                                    guarded(
+                                            new StopMember(host.name(), PlanContext.memberOf(host)),
+                                            reason))
+                    .orElse(done);
         }
         // Accepting an outage does not mean stopping all members at once.
-        var unsettled = accepted ? notServingBefore(pending, hosts) : context.unhealthyVoters();
+        var unsettled = notServingBefore(pending, hosts);
         if (!unsettled.isEmpty()) {
             return context.waitFor(
                     "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
                     PlanContext.TIMEOUT,
                     notServing(unsettled));
         }
-        return pending.isEmpty()
-                ? new Converged("the requested members were restarted")
-                : stopMember(pending.getFirst(), accepted, "members are restarted one at a time");
+        return pending.isEmpty() ? done : stopMember(pending.getFirst(), true, reason);
     }
 
     /// Lists the restarted members that are not healthy yet. Returns none if no pending member is

@@ -21,7 +21,6 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.plan.model.PlanStep.MoveLeader;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
 import dev.quorate.manager.plan.model.Shape;
@@ -37,13 +36,31 @@ import java.util.OptionalLong;
 /// Tests the start, stop and restart operations.
 class ProcessPlannerTest {
     @Test
-    void transfersLeadershipBeforeRestartingLeader() {
-        var hosts = List.of("h1", "h2", "h3");
-        var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
+    void restartsFollowersFirstAndTransfersLeadershipBeforeTheLeader() {
+        var restart = new Intent.Restart(List.of("h1", "h2", "h3"), false);
+        var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).preview(restart, 3);
+        assertThat(started(preview)).containsExactly("h2", "h3", "h1");
+        assertThat(steps(preview))
+                .containsExactly(
+                        "StopMember",
+                        "StartMember",
+                        "StopMember",
+                        "StartMember",
+                        "MoveLeader",
+                        "StopMember",
+                        "StartMember");
+    }
 
-        var decision = shape.decide(new Intent.Restart(hosts, false), 3);
-
-        assertThat(first(decision)).isInstanceOf(MoveLeader.class);
+    @Test
+    void refusesRestartWhileAnotherVoterIsDown() {
+        var restart = new Intent.Restart(List.of("h2"), false);
+        for (var down : List.of(DEAD, WIPED)) {
+            assertThat(
+                            refusal(
+                                    Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, down)
+                                            .decide(restart, 5)))
+                    .isEqualTo(ErrorCode.VOTERS_DOWN);
+        }
     }
 
     @Test
@@ -103,8 +120,7 @@ class ProcessPlannerTest {
         var restart = new Intent.Restart(List.of("h4", "h1", "h2", "h3"), false);
 
         var decision = new Planner().decide(shape.spec(3), view, shape.history(restart), Shape.NOW);
-
-        assertThat(first(decision)).isInstanceOf(MoveLeader.class);
+        assertThat(first(decision)).isEqualTo(new StopMember("h2", "c-2"));
     }
 
     @Test
