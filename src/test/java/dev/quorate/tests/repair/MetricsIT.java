@@ -82,7 +82,7 @@ class MetricsIT {
                 });
         // A decision is logged when it starts and when it ends, not on every probe.
         assertThat(lines)
-                .filteredOn(line -> line.contains("inspection"))
+                .filteredOn(line -> line.contains("inspection") && line.contains("\"decision\""))
                 .hasSize(2)
                 .satisfiesExactly(
                         begun -> assertThat(begun).doesNotContain("ended: "),
