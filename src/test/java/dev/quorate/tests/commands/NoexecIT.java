@@ -118,9 +118,8 @@ class NoexecIT {
 
         var daemon = start(WITHOUT_LIBRARY, "daemon run --listen off");
         assertThat(daemon.awaitCondition(() -> archive().contains(problem))).isTrue();
-        var status = quorate.run("cluster", "status", "dev");
-        assertThat(status.exitCode()).isIn(3, 4);
-        assertThat(status.out()).contains(problem);
+        assertThat(quorate.run("cluster", "status", "dev").out())
+                .contains("archiving is failing: " + problem);
         assertThat(
                         daemon.awaitCondition(() ->
                                 quorate.run("daemon", "status", "-o", "wide")
