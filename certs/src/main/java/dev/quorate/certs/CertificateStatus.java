@@ -80,8 +80,10 @@ public sealed interface CertificateStatus {
 
     /// Returns all pairs of a cluster: the CAs, then members and clients by name.
     static List<CertificateStatus> of(ClusterPki pki, Instant now) throws IOException {
-        var peerCa = pki.peerCa().certificate();
-        var clientCa = pki.clientCa().certificate();
+        var _ = pki.peerCa();
+        var _ = pki.clientCa();
+        var peerCa = pki.rotation().trusted(ClusterPki.PEER_CA);
+        var clientCa = pki.rotation().trusted(ClusterPki.CLIENT_CA);
         var all = new ArrayList<CertificateStatus>();
         all.add(of(Kind.CA, "peer-ca", pki.peerCaFiles(), peerCa, now));
         all.add(of(Kind.CA, "client-ca", pki.clientCaFiles(), clientCa, now));
@@ -132,10 +134,24 @@ public sealed interface CertificateStatus {
     }
 
     private static CertificateStatus of(
-            Kind kind, String owner, KeyPairDirectory files, X509Certificate authority, Instant now)
+            Kind kind,
+            String owner,
+            KeyPairDirectory files,
+            List<X509Certificate> trusted,
+            Instant now)
             throws IOException {
         try {
-            return usable(kind, owner, files.read().certificate(), authority, now);
+            var certificate = files.read().certificate();
+            var issuer =
+                    trusted.stream()
+                            .filter(ca ->
+                                    ca.getSubjectX500Principal()
+                                            .equals(certificate.getIssuerX500Principal()))
+                            .findFirst();
+            if (issuer.isEmpty() && kind == Kind.CLIENT) {
+                return new Unusable(kind, owner, "its CA has been replaced", "issue it again");
+            }
+            return usable(kind, owner, certificate, issuer.orElse(trusted.getFirst()), now);
         } catch (OperatorException e) {
             return new Unusable(kind, owner, e.problem(), e.remedy());
         }
@@ -171,7 +187,8 @@ public sealed interface CertificateStatus {
         }
     }
 
-    private static List<String> names(Path directory) throws IOException {
+    /// Returns the names of the subdirectories, sorted.
+    static List<String> names(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }

@@ -30,8 +30,8 @@ public final class ClusterPki {
     /// The name of the client certificate that Quorate uses to connect to the cluster.
     public static final String OWN_CLIENT = "quorate";
 
-    private static final String PEER_CA = "peer-ca";
-    private static final String CLIENT_CA = "client-ca";
+    static final String PEER_CA = "peer-ca";
+    static final String CLIENT_CA = "client-ca";
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
     private final Path directory;
@@ -149,8 +149,20 @@ public final class ClusterPki {
             throws IOException {
         var files = member(member);
         var serverNames = Stream.concat(names.stream(), extraNames.stream()).toList();
-        var peer = peerCa().issue(new CertificateRequest(member, names, validity), now);
-        var server = clientCa().issue(new CertificateRequest(member, serverNames, validity), now);
+        var peer =
+                rotation()
+                        .issue(
+                                PEER_CA,
+                                new CertificateRequest(member, names, validity),
+                                false,
+                                now);
+        var server =
+                rotation()
+                        .issue(
+                                CLIENT_CA,
+                                new CertificateRequest(member, serverNames, validity),
+                                false,
+                                now);
         files.peer().write(peer);
         files.server().write(server);
         return files;
@@ -183,7 +195,13 @@ public final class ClusterPki {
     public KeyPairDirectory issueClient(String client, String user, Duration validity, Instant now)
             throws IOException {
         var files = client(client);
-        files.write(clientCa().issue(new CertificateRequest(user, List.of(), validity), now));
+        files.write(
+                rotation()
+                        .issue(
+                                CLIENT_CA,
+                                new CertificateRequest(user, List.of(), validity),
+                                !client.equals(OWN_CLIENT),
+                                now));
         return files;
     }
 
@@ -232,7 +250,7 @@ public final class ClusterPki {
         return certificate(CLIENT_CA);
     }
 
-    private X509Certificate certificate(String authority) throws IOException {
+    X509Certificate certificate(String authority) throws IOException {
         var pair = new KeyPairDirectory(directory.resolve(authority));
         return PemFile.certificates(pair.certificateFile()).getFirst();
     }
@@ -240,6 +258,10 @@ public final class ClusterPki {
     /// @throws OperatorException if the key is missing or unusable
     public SigningKey signer() throws IOException {
         return SigningKey.load(signerFile(directory));
+    }
+
+    public CaRotation rotation() {
+        return new CaRotation(this);
     }
 
     public Path directory() {

@@ -1,15 +1,21 @@
 package dev.quorate.certs;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 
 import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /// A single handshake with one TLS version.
 final class HandshakeAttempt {
@@ -103,5 +109,89 @@ final class HandshakeAttempt {
         return reason.startsWith("alert ")
                 ? reason
                 : "the connection was closed without an alert (%s)".formatted(reason);
+    }
+
+    /// Records the server's certificate and delegates validation to another trust manager. Use one
+    /// instance per handshake.
+    private static final class RecordingTrustManager extends X509ExtendedTrustManager {
+        private final X509ExtendedTrustManager delegate;
+        private volatile @Nullable Validation validation;
+
+        RecordingTrustManager(X509ExtendedTrustManager delegate) {
+            this.delegate = delegate;
+        }
+
+        /// The result of validating the server's certificate.
+        sealed interface Validation {
+            X509Certificate served();
+        }
+
+        record Accepted(X509Certificate served) implements Validation {}
+
+        record Declined(X509Certificate served, String reason) implements Validation {}
+
+        /// Returns the result, or empty if the server has not sent a certificate.
+        Optional<Validation> validation() {
+            return Optional.ofNullable(validation);
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+                throws CertificateException {
+            record(chain, () -> delegate.checkServerTrusted(chain, authType, socket));
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+                throws CertificateException {
+            record(chain, () -> delegate.checkServerTrusted(chain, authType, engine));
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType)
+                throws CertificateException {
+            record(chain, () -> delegate.checkServerTrusted(chain, authType));
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
+                throws CertificateException {
+            delegate.checkClientTrusted(chain, authType, socket);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+                throws CertificateException {
+            delegate.checkClientTrusted(chain, authType, engine);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType)
+                throws CertificateException {
+            delegate.checkClientTrusted(chain, authType);
+        }
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return delegate.getAcceptedIssuers();
+        }
+
+        private interface Check {
+            void run() throws CertificateException;
+        }
+
+        private void record(X509Certificate[] chain, Check check) throws CertificateException {
+            try {
+                check.run();
+                validation = new Accepted(chain[0]);
+            } catch (CertificateException e) {
+                validation = new Declined(chain[0], HandshakeAttempt.reason(e));
+                throw e;
+            } catch (RuntimeException e) {
+                // The JDK reports an empty list of CAs in this way.
+                validation = new Declined(chain[0], HandshakeAttempt.reason(e));
+                throw new CertificateException(e);
+            }
+        }
     }
 }

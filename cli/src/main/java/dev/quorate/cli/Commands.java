@@ -28,6 +28,7 @@ import dev.quorate.cli.certs.CertsCommand;
 import dev.quorate.cli.certs.CertsIssueCommand;
 import dev.quorate.cli.certs.CertsRenewCommand;
 import dev.quorate.cli.certs.CertsStatusCommand;
+import dev.quorate.cli.certs.RotateCaCommand;
 import dev.quorate.cli.cluster.ClusterAdoptCommand;
 import dev.quorate.cli.cluster.ClusterApplyCommand;
 import dev.quorate.cli.cluster.ClusterCommand;
@@ -283,7 +284,13 @@ final class Commands {
                 CertsCommand::new,
                 new Verb("status", CertsStatusCommand::new),
                 new Verb("renew", CertsRenewCommand::new),
-                new Verb("issue", CertsIssueCommand::new));
+                new Verb("issue", CertsIssueCommand::new),
+                new Noun(
+                        "rotate-ca",
+                        RotateCaCommand::new,
+                        new Verb("start", RotateCaCommand.Start::new),
+                        new Verb("finish", RotateCaCommand.Finish::new),
+                        new Verb("rollback", RotateCaCommand.Rollback::new)));
     }
 
     private static Noun ops() {

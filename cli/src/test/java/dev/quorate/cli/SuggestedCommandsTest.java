@@ -41,6 +41,8 @@ class SuggestedCommandsTest {
     /// The commands in which one value stands for several arguments.
     private static final Map<String, String> EXPANSIONS =
             Map.of(
+                    "restore run%s",
+                    "restore run -c %s --latest --as %s --local 3",
                     "host trust %s",
                     "host trust -c %s",
                     "host trust %s%s",

@@ -227,7 +227,8 @@ final class ArchitectureRules {
                 .resideInAPackage(PLAN + "..")
                 .should(
                         use(
-                                "only spec, records and enums of observe, and the JDK",
+                                "only spec, records and enums of observe, enums of certs, and the"
+                                        + " JDK",
                                 (_, target) ->
                                         isIn(target, PLAN)
                                                 || isIn(target, SPEC)
@@ -236,6 +237,8 @@ final class ArchitectureRules {
                                                         && (target.isRecord()
                                                                 || target.isEnum()
                                                                 || target.isInterface()))
+                                                || (isIn(target, "dev.quorate.certs")
+                                                        && target.isEnum())
                                                 || isIn(target, "java")
                                                 || isIn(target, "org.jspecify.annotations")
                                                 || isIn(target, "com.fasterxml.jackson.annotation")

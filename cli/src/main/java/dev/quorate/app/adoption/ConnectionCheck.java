@@ -79,7 +79,9 @@ public final class ConnectionCheck {
 
     private Result checkAll() throws InterruptedException {
         List<Callable<Response>> checks =
-                spec.endpoints().stream().<Callable<Response>>map(url -> () -> check(url)).toList();
+                spec.endpoints().stream()
+                        .<Callable<Response>>map(url -> () -> checkTwice(url))
+                        .toList();
         var responses = new ArrayList<Response>();
         var warnings = new ArrayList<String>();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -144,6 +146,18 @@ public final class ConnectionCheck {
                         .max()
                         .orElseThrow(),
                 warnings);
+    }
+
+    /// On a busy machine, the first attempt may spend its time loading classes.
+    private Response checkTwice(URI url) throws EtcdException, InterruptedException {
+        try {
+            return check(url);
+        } catch (EtcdException e) {
+            if (e.kind() != EtcdException.Kind.DEADLINE) {
+                throw e;
+            }
+            return check(url);
+        }
     }
 
     /// @throws EtcdException if the endpoint is unavailable, rather than the settings wrong

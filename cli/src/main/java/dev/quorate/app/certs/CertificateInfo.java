@@ -3,6 +3,7 @@ package dev.quorate.app.certs;
 import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.Text;
+import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Unusable;
@@ -27,7 +28,6 @@ public record CertificateInfo(
         Optional<ServedCertificate> served,
         boolean onServer,
         boolean namesDiffer) {
-    private static final String NEW_CA = "restore into a new cluster, which gets new CAs";
 
     /// A problem with a certificate.
     ///
@@ -43,7 +43,7 @@ public record CertificateInfo(
                             new Problem(
                                     true,
                                     "%s is unusable: %s".formatted(label(), problem),
-                                    remedy));
+                                    status.kind() == Kind.CLIENT ? renewal(cluster) : remedy));
             case Usable usable ->
                     Stream.of(
                                     expiry(usable, cluster),
@@ -65,7 +65,9 @@ public record CertificateInfo(
         var notAfter = Text.time(usable.notAfter());
         if (usable.invalid().isPresent()) {
             var remedy =
-                    usable.kind() == Kind.CA ? CertificateValidity.CA_REMEDY : renewal(cluster);
+                    usable.kind() == Kind.CA
+                            ? CertificateValidity.caRemedy(cluster)
+                            : renewal(cluster);
             return Optional.of(new Problem(true, label() + " " + usable.invalid().get(), remedy));
         }
         return switch (usable.verdict()) {
@@ -78,7 +80,7 @@ public record CertificateInfo(
                             new Problem(
                                     false,
                                     "%s expires with its CA on %s".formatted(label(), notAfter),
-                                    NEW_CA));
+                                    Phase.NONE.nextCommand(cluster)));
         };
     }
 
@@ -113,7 +115,7 @@ public record CertificateInfo(
 
     private String renewal(String cluster) {
         return switch (status.kind()) {
-            case CA -> NEW_CA;
+            case CA -> Phase.NONE.nextCommand(cluster);
             case PEER, SERVER ->
                     "quorate certs renew -c %s --member %s".formatted(cluster, status.owner());
             case CLIENT ->

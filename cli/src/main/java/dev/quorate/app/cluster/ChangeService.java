@@ -46,7 +46,7 @@ public record ChangeService(AppContext app) {
     }
 
     /// Plans a change that keeps the stored spec.
-    ChangePlan plan(Cluster cluster, Intent intent, String command)
+    public ChangePlan plan(Cluster cluster, Intent intent, String command)
             throws IOException, InterruptedException {
         return plan(cluster, intent, cluster.spec(), command);
     }

@@ -130,6 +130,7 @@ public record OperationService(AppContext app) {
                     Intent.Start _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.RotateCa _,
                     Intent.MoveLeader _ ->
                     new ChangeService(app).plan(cluster, operation.intent(), operation.command());
         };

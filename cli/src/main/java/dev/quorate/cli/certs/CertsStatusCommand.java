@@ -5,6 +5,7 @@ import dev.quorate.app.certs.CertificateInfo;
 import dev.quorate.app.certs.CertificateInfo.Problem;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.certs.ServedCertificate;
+import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -61,6 +62,11 @@ public final class CertsStatusCommand extends BaseCommand {
                     terminal.note(
                             (problem.critical() ? "error: " : "warning: ") + problem.message()));
             report.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
+            var phase = cluster.pki().rotation().phase();
+            if (phase != Phase.NONE) {
+                terminal.note("note:  " + phase.describe());
+                terminal.next(phase.nextCommand(cluster.name()));
+            }
             problems.stream()
                     .map(Problem::remedy)
                     .filter(remedy -> !remedy.isEmpty())

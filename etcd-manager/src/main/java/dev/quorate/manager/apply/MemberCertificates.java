@@ -1,6 +1,7 @@
 package dev.quorate.manager.apply;
 
 import dev.quorate.certs.AlternativeName;
+import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
@@ -17,6 +18,10 @@ public interface MemberCertificates {
 
     MemberFiles of(String member);
 
+    /// Enters a phase of a CA rotation.
+    void enter(CaRotation.Phase phase, String cluster, TlsSettings tls, Instant now)
+            throws IOException;
+
     /// Deletes the certificates of a removed member.
     void delete(String member) throws IOException;
 
@@ -29,6 +34,17 @@ public interface MemberCertificates {
                     throws IOException {
                 var extraNames = tls.extraNames().stream().map(AlternativeName::parse).toList();
                 pki.issueMember(member, names, extraNames, tls.leafValidity(), now);
+            }
+
+            @Override
+            public void enter(CaRotation.Phase phase, String cluster, TlsSettings tls, Instant now)
+                    throws IOException {
+                pki.rotation()
+                        .enter(
+                                phase,
+                                cluster,
+                                new ClusterPki.Validity(tls.caValidity(), tls.leafValidity()),
+                                now);
             }
 
             @Override

@@ -100,6 +100,19 @@ public record StepExecutor(
             case InstallRestoredData installData -> installData(installData, seen, permission);
             case StartMember start -> start(start, seen, permission);
             case RecordMemberId recordId -> recordId(recordId, permission);
+            case PlanStep.EnterCaPhase enter -> {
+                permission.check();
+                certificates.enter(enter.phase(), spec.name(), spec.tls(), clock.instant());
+                yield new Applied(Map.of());
+            }
+            case PlanStep.RenewCertificates renew -> {
+                var host = host(renew.host());
+                permission.check();
+                certificates.issue(
+                        renew.member(), certificateNames(host), spec.tls(), clock.instant());
+                hosts.installCertificates(host, renew.member(), certificates.of(renew.member()));
+                yield new Applied(Map.of());
+            }
             case StopMember stop -> stop(stop, seen, permission);
             case QuarantineData quarantine -> {
                 permission.check();

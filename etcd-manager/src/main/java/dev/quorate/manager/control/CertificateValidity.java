@@ -25,12 +25,13 @@ import java.util.stream.Stream;
 /// Finds the certificates that break a cluster's connections because they have expired or are not
 /// yet valid. Commands and the daemon share this check.
 public final class CertificateValidity {
-    /// The remedy for a CA, which Quorate cannot renew.
-    public static final String CA_REMEDY =
-            "timedatectl  # check this machine's clock, and correct it if it is wrong\n"
-                    + "if the clock is correct, restore into a new cluster, which gets new CAs";
-
     private CertificateValidity() {}
+
+    /// Returns the remedy for a CA that is outside its validity.
+    public static String caRemedy(String cluster) {
+        return "timedatectl  # check this machine's clock, and correct it if it is wrong\nquorate certs rotate-ca start -c %s  # if the clock is correct; the data is kept"
+                .formatted(cluster);
+    }
 
     /// Reads the certificates of a managed cluster, or the client certificate of an external one.
     public static List<Usable> read(ClusterSpec spec, ClusterPki pki, Instant now)
@@ -80,7 +81,8 @@ public final class CertificateValidity {
                                 .formatted(label, invalid.get(), Text.time(now));
                 return Optional.of(
                         certificate.kind() == Kind.CA
-                                ? new Refuse(ErrorCode.CERT_CA_EXPIRED, problem, CA_REMEDY)
+                                ? new Refuse(
+                                        ErrorCode.CERT_CA_EXPIRED, problem, caRemedy(spec.name()))
                                 : new Refuse(ErrorCode.CERT_EXPIRED, problem, renew));
             }
         }

@@ -382,6 +382,7 @@ public final class Cluster implements AutoCloseable {
         return CertificateValidity.check(
                         wanted, CertificateValidity.read(wanted, pki, now), view, now)
                 .filter(_ -> !(intent instanceof Intent.Stop || intent instanceof Intent.Destroy))
+                .filter(_ -> !(intent instanceof Intent.RotateCa rotate && rotate.outage()))
                 .map(refusal -> new PlanPreview(steps, refusal))
                 .orElse(preview);
     }
@@ -426,6 +427,8 @@ public final class Cluster implements AutoCloseable {
                     PlanStep.StopMember _,
                     PlanStep.AddLearner _,
                     PlanStep.MoveLeader _,
+                    PlanStep.EnterCaPhase _,
+                    PlanStep.RenewCertificates _,
                     PlanStep.QuarantineData _,
                     PlanStep.RecordMemberId _,
                     PlanStep.RemoveMember _,

@@ -276,6 +276,7 @@ public record ClusterContext(
                     Intent.Promote _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.RotateCa _,
                     Intent.MoveLeader _,
                     Intent.Destroy _ ->
                     false;
@@ -325,6 +326,7 @@ public record ClusterContext(
                             Intent.Start _,
                             Intent.Stop _,
                             Intent.Restart _,
+                            Intent.RotateCa _,
                             Intent.MoveLeader _ ->
                             "created";
                 };

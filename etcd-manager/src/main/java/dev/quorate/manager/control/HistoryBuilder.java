@@ -55,7 +55,13 @@ record HistoryBuilder(
         }
         var folded = journal.with(intent, written);
         return new ClusterHistory(
-                Optional.of(new OpenOperation(id, intent, openedAt, lastEffectAt, starts, added)),
+                Optional.of(
+                        new OpenOperation(id, intent, openedAt, lastEffectAt, starts, added)
+                                .withDone(
+                                        written.stream()
+                                                .filter(entry -> entry.type() == Type.DONE)
+                                                .flatMap(entry -> entry.step().stream())
+                                                .toList())),
                 folded.joins(),
                 appliedIndexes,
                 folded.namesUsed(),

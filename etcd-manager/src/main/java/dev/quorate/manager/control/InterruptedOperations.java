@@ -95,6 +95,7 @@ final class InterruptedOperations {
                     Intent.Start _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.RotateCa _,
                     Intent.MoveLeader _,
                     Intent.Destroy _ ->
                     false;

@@ -136,6 +136,8 @@ final class RemediationHistory {
                 }
             }
             case RecordMemberId _,
+                    PlanStep.EnterCaPhase _,
+                    PlanStep.RenewCertificates _,
                     PlanStep.MoveLeader _,
                     PlanStep.PrepareHostForRestore _,
                     PlanStep.InstallRestoredData _ -> {}

@@ -1,5 +1,6 @@
 package dev.quorate.manager.host;
 
+import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
@@ -59,6 +60,13 @@ public interface Host {
     /// @throws dev.quorate.OperatorException if these rules forbid the write, or the existing
     ///   record is corrupt or has a newer format
     void writeRecord(HostSpec host, IdentityRecord identity) throws IOException;
+
+    /// Makes the host's member use these certificates for new connections, without a restart. Does
+    /// nothing if it has them already, or if the host's identity record names another member.
+    ///
+    /// @param files the member's certificates in the state directory
+    default void installCertificates(HostSpec host, String member, MemberFiles files)
+            throws IOException {}
 
     /// Starts etcd through the start guard, detached from this process. Returns once the process
     /// has started (it may already have exited) and does not wait for readiness. Does nothing if

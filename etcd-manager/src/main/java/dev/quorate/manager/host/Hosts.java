@@ -1,6 +1,5 @@
 package dev.quorate.manager.host;
 
-import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
@@ -32,13 +31,6 @@ public interface Hosts extends Host, AutoCloseable {
     /// @throws dev.quorate.OperatorException if there is no such directory, or etcd is running on
     ///   it
     void purgeQuarantined(HostSpec host, String name) throws IOException;
-
-    /// Makes the host's member use these certificates for new connections, without a restart. Does
-    /// nothing if it has them already, or if the host's identity record names another member.
-    ///
-    /// @param files the member's certificates in the state directory
-    default void installCertificates(HostSpec host, String member, MemberFiles files)
-            throws IOException {}
 
     /// Releases the connections. Members keep running.
     @Override

@@ -45,6 +45,7 @@ record MembershipPlanner(PlanContext context) {
                     Intent.Start _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.RotateCa _,
                     Intent.Destroy _ ->
                     Optional.empty();
         };

@@ -47,7 +47,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
             switch (planner.decide(spec, seen, known, now)) {
                 case Proceed proceed -> {
                     steps.add(proceed);
-                    known = historyAfter(known, seen, proceed.step());
+                    known = historyAfter(withDone(known, proceed.step()), seen, proceed.step());
                     seen = StepSimulator.after(seen, proceed.step());
                 }
                 case Wait wait -> {
@@ -86,6 +86,16 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                         && StepSimulator.projected(recordId.id())
                 ? "record the member ID of %s".formatted(recordId.member())
                 : step.summary();
+    }
+
+    private static ClusterHistory withDone(ClusterHistory history, PlanStep step) {
+        return new ClusterHistory(
+                history.open().map(open -> open.withDone(List.of(step))),
+                history.joins(),
+                history.appliedIndexes(),
+                history.namesUsed(),
+                history.incarnation(),
+                history.remediation());
     }
 
     private static ClusterHistory historyAfter(
@@ -130,6 +140,8 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                     PlanStep.StopMember _,
                     PlanStep.PromoteLearner _,
                     PlanStep.MoveLeader _,
+                    PlanStep.EnterCaPhase _,
+                    PlanStep.RenewCertificates _,
                     PlanStep.QuarantineData _ ->
                     history;
         };
@@ -139,6 +151,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
         var starts = new HashMap<>(open.starts());
         starts.merge(host, 1, Integer::sum);
         return new OpenOperation(
-                open.id(), open.intent(), open.openedAt(), open.lastEffectAt(), starts);
+                        open.id(), open.intent(), open.openedAt(), open.lastEffectAt(), starts)
+                .withDone(open.done());
     }
 }

@@ -4,6 +4,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Create;
 import dev.quorate.manager.plan.model.Intent.Destroy;
 import dev.quorate.manager.plan.model.Intent.MoveLeader;
@@ -73,6 +74,8 @@ public final class Planner {
                     PlanResult.only(new TeardownPlanner(context).decide(skipped));
             case Reconcile _, Replace _, Remove _, Promote _, MoveLeader _ ->
                     PlanResult.only(new ReconcilePlanner(context).decide());
+            case Intent.RotateCa rotate ->
+                    PlanResult.only(new CaRotationPlanner(context, rotate).decide());
             case Start start -> PlanResult.only(new ProcessPlanner(context).start(start.hosts()));
             case Stop stop ->
                     PlanResult.only(

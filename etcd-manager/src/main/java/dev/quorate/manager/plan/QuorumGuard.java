@@ -48,6 +48,8 @@ record QuorumGuard(String cluster, ClusterView view) {
                             InstallRestoredData _,
                             StartMember _,
                             RecordMemberId _,
+                            PlanStep.EnterCaPhase _,
+                            PlanStep.RenewCertificates _,
                             QuarantineData _ ->
                             false;
                 };
@@ -114,6 +116,8 @@ record QuorumGuard(String cluster, ClusterView view) {
                     RecordMemberId _,
                     AddLearner _,
                     MoveLeader _,
+                    PlanStep.EnterCaPhase _,
+                    PlanStep.RenewCertificates _,
                     QuarantineData _ ->
                     now;
         };

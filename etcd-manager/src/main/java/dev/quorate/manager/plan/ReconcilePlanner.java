@@ -86,6 +86,7 @@ record ReconcilePlanner(PlanContext context) {
                             Intent.Start _,
                             Intent.Stop _,
                             Intent.Restart _,
+                            Intent.RotateCa _,
                             Intent.MoveLeader _,
                             Intent.Destroy _ ->
                             Optional.<MemberId>empty();

@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.RemediationState.Maintenance;
@@ -220,7 +221,7 @@ final class FaultInjector {
                     externalOperator.replaces(of(machine), Duration.ofMinutes(fault.amount()));
             case PAUSED -> lasting(fault, this::pause, this::resume);
             case MAINTENANCE -> maintain(fault, of(machine));
-            case COMMAND_RESTART -> restartAll();
+            case COMMAND_RESTART -> restartOrRotate(fault);
             case COMMAND_REPLACE ->
                     member(fault.amount())
                             .ifPresent(id ->
@@ -409,6 +410,15 @@ final class FaultInjector {
 
     private void resize(int by) {
         simulation.command(new Intent.Reconcile(), spec -> SpecFile.resized(spec, by));
+    }
+
+    /// A CA rotation restarts every member too.
+    private void restartOrRotate(Fault fault) {
+        switch ((int) (fault.at().toMillis() % 4)) {
+            case 0 -> simulation.command(new Intent.RotateCa(Phase.STARTING, false), same -> same);
+            case 1 -> simulation.command(new Intent.RotateCa(Phase.SWITCHING, false), same -> same);
+            default -> restartAll();
+        }
     }
 
     private void restartAll() {

@@ -1,6 +1,7 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.certs.AlternativeName;
+import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.KeyPairDirectory;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.apply.MemberCertificates;
@@ -30,6 +31,12 @@ record ModelCertificates(SimulatedProcess program) implements MemberCertificates
         } catch (InterruptedException never) {
             throw new IllegalStateException("unexpected interrupt", never);
         }
+    }
+
+    @Override
+    public void enter(CaRotation.Phase phase, String cluster, TlsSettings tls, Instant now)
+            throws IOException {
+        effect("enter the CA phase " + phase);
     }
 
     @Override

@@ -108,6 +108,8 @@ final class OperationInvariants {
                     PlanStep.RecordMemberId _,
                     PlanStep.AddLearner _,
                     PlanStep.PromoteLearner _,
+                    PlanStep.EnterCaPhase _,
+                    PlanStep.RenewCertificates _,
                     PlanStep.MoveLeader _ ->
                     Optional.empty();
         };

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The facts that the planner needs but cannot observe, taken from the journal and the state
 /// directory.
@@ -61,6 +62,7 @@ public record ClusterHistory(
     /// @param starts the number of member starts in this operation, by host
     /// @param joins the number of learners added in this operation, by host
     /// @param unattended whether the daemon runs the operation, even if an operator started it
+    /// @param done the steps that this run of the operation has completed
     public record OpenOperation(
             String id,
             Intent intent,
@@ -68,8 +70,10 @@ public record ClusterHistory(
             Instant lastEffectAt,
             Map<String, Integer> starts,
             Map<String, Integer> joins,
-            boolean unattended) {
+            boolean unattended,
+            List<PlanStep> done) {
         public OpenOperation {
+            done = List.copyOf(done);
             starts = Map.copyOf(starts);
             joins = Map.copyOf(joins);
         }
@@ -97,11 +101,25 @@ public record ClusterHistory(
                     lastEffectAt,
                     starts,
                     joins,
-                    intent instanceof Intent.Repair);
+                    intent instanceof Intent.Repair,
+                    List.of());
+        }
+
+        /// Returns a copy with further completed steps.
+        public OpenOperation withDone(List<PlanStep> steps) {
+            return new OpenOperation(
+                    id,
+                    intent,
+                    openedAt,
+                    lastEffectAt,
+                    starts,
+                    joins,
+                    unattended,
+                    Stream.concat(done.stream(), steps.stream()).toList());
         }
 
         private OpenOperation asUnattended() {
-            return new OpenOperation(id, intent, openedAt, lastEffectAt, starts, joins, true);
+            return new OpenOperation(id, intent, openedAt, lastEffectAt, starts, joins, true, done);
         }
     }
 

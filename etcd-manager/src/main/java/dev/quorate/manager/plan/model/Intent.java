@@ -3,6 +3,7 @@ package dev.quorate.manager.plan.model;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 
+import dev.quorate.certs.CaRotation;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
@@ -81,6 +82,14 @@ public sealed interface Intent {
         }
     }
 
+    /// Runs one command of a CA rotation.
+    ///
+    /// @param first the phase that the command begins with
+    /// @param outage whether a CA is outside its validity, so that the members cannot connect to
+    ///   each other
+    @JsonTypeName("RotateCa")
+    record RotateCa(CaRotation.Phase first, boolean outage) implements Intent {}
+
     /// @param from the leader at the time of the request
     /// @param to empty for any healthy follower
     @JsonTypeName("MoveLeader")
@@ -114,6 +123,7 @@ public sealed interface Intent {
                     Start _,
                     Stop _,
                     Restart _,
+                    RotateCa _,
                     MoveLeader _,
                     Destroy _ ->
                     List.of();
@@ -124,7 +134,15 @@ public sealed interface Intent {
     default boolean setsVoterCount() {
         return switch (this) {
             case Create _, Restore _, Reconcile _, Replace _, Remove _ -> true;
-            case Repair _, Promote _, Start _, Stop _, Restart _, MoveLeader _, Destroy _ -> false;
+            case Repair _,
+                    Promote _,
+                    Start _,
+                    Stop _,
+                    Restart _,
+                    RotateCa _,
+                    MoveLeader _,
+                    Destroy _ ->
+                    false;
         };
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.manager.plan.model;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 
+import dev.quorate.certs.CaRotation;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
@@ -63,6 +64,14 @@ public sealed interface PlanStep {
     @JsonTypeName("QuarantineData")
     record QuarantineData(String host, String member, String reason) implements PlanStep {}
 
+    /// Enters a phase of a CA rotation, which changes the files in the state directory.
+    @JsonTypeName("EnterCaPhase")
+    record EnterCaPhase(CaRotation.Phase phase) implements PlanStep {}
+
+    /// Issues a member's certificates and installs them on its host, without a restart.
+    @JsonTypeName("RenewCertificates")
+    record RenewCertificates(String host, String member) implements PlanStep {}
+
     /// Determines how a starting member finds the rest of the cluster.
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
     sealed interface StartMode {
@@ -102,6 +111,8 @@ public sealed interface PlanStep {
                     RecordMemberId _,
                     StopMember _,
                     MoveLeader _,
+                    PlanStep.EnterCaPhase _,
+                    PlanStep.RenewCertificates _,
                     QuarantineData _ ->
                     false;
         };
@@ -127,6 +138,16 @@ public sealed interface PlanStep {
             case PromoteLearner step -> "promote %s to voter".formatted(step.member());
             case RemoveMember step -> "remove %s (ID %s)".formatted(step.member(), step.id());
             case MoveLeader step -> "transfer leadership to %s".formatted(step.member());
+            case RenewCertificates step -> "renew the certificates of " + step.member();
+            case EnterCaPhase step ->
+                    switch (step.phase()) {
+                        case STARTING -> "create the new CAs and add them to the trusted CAs";
+                        case STARTED -> "enable the new client CA";
+                        case SWITCHING -> "switch to the new CAs";
+                        case FINISHING -> "remove the old CAs from the trusted CAs";
+                        case ROLLING_BACK -> "remove the new CAs from the trusted CAs";
+                        case NONE -> "end the CA rotation";
+                    };
             case QuarantineData step ->
                     "quarantine the data of %s on %s".formatted(step.member(), step.host());
         };
@@ -149,6 +170,16 @@ public sealed interface PlanStep {
             case PromoteLearner step -> "Promoted %s to voter".formatted(step.member());
             case RemoveMember step -> "Removed %s (ID %s)".formatted(step.member(), step.id());
             case MoveLeader step -> "Transferred leadership to " + step.member();
+            case RenewCertificates step -> "Renewed the certificates of " + step.member();
+            case EnterCaPhase step ->
+                    switch (step.phase()) {
+                        case STARTING -> "Created the new CAs and added them to the trusted CAs";
+                        case STARTED -> "Enabled the new client CA";
+                        case SWITCHING -> "Switched to the new CAs";
+                        case FINISHING -> "Removed the old CAs from the trusted CAs";
+                        case ROLLING_BACK -> "Removed the new CAs from the trusted CAs";
+                        case NONE -> "Ended the CA rotation";
+                    };
             case QuarantineData step ->
                     "Quarantined the data of %s on host %s".formatted(step.member(), step.host());
         };

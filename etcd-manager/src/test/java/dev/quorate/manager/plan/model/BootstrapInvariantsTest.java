@@ -191,6 +191,8 @@ class BootstrapInvariantsTest {
                     PlanStep.RemoveMember _,
                     PlanStep.StopMember _,
                     PlanStep.MoveLeader _,
+                    PlanStep.EnterCaPhase _,
+                    PlanStep.RenewCertificates _,
                     PlanStep.QuarantineData _ ->
                     throw new AssertionError(what + " during bootstrap");
         }

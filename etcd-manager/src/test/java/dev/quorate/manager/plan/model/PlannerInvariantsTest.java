@@ -302,7 +302,10 @@ class PlannerInvariantsTest {
                     assertThat(serves(view.member(move.to()).orElseThrow())).as(what).isTrue();
             case PlanStep.RecordMemberId latch ->
                     assertThat(view.member(latch.id())).as(what).isPresent();
-            case PlanStep.PrepareHostForRestore _, PlanStep.InstallRestoredData _ ->
+            case PlanStep.PrepareHostForRestore _,
+                    PlanStep.InstallRestoredData _,
+                    PlanStep.EnterCaPhase _,
+                    PlanStep.RenewCertificates _ ->
                     throw new AssertionError(what.get() + " outside a restore");
         }
     }

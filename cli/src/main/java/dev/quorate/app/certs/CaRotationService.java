@@ -1,0 +1,75 @@
+package dev.quorate.app.certs;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.cluster.ChangePlan;
+import dev.quorate.app.cluster.ChangeService;
+import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.model.Intent;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Plans the commands of a CA rotation. [ChangeService] applies the plans.
+public record CaRotationService(AppContext app) {
+    /// A planned command.
+    ///
+    /// @param outage whether a CA is outside its validity, so that the cluster is down until the
+    ///   rotation is finished
+    /// @param brokenClients the issued client certificates that stop working
+    /// @param bundle the file with the old and the new client CA
+    public record Plan(
+            ChangePlan change, boolean outage, List<String> brokenClients, Path bundle) {}
+
+    /// @param first `STARTING`, `SWITCHING` or `ROLLING_BACK`
+    /// @throws OperatorException [Failure#REFUSED] if the command does not fit the progress of the
+    ///   rotation, or a member is down
+    public Plan plan(Cluster cluster, Phase first) throws IOException, InterruptedException {
+        var rotation = cluster.pki().rotation();
+        rotation.requireAllowed(first, cluster.name());
+        var phase = rotation.phase();
+        var outage = rotation.causesOutage(app.clock().instant());
+        // An interrupted command may have stopped a member itself, and rollback must work while one
+        // is down.
+        if (!outage
+                && first != Phase.ROLLING_BACK
+                && (phase == Phase.NONE || phase == Phase.STARTED)) {
+            requireHealthy(cluster);
+        }
+        var command = first.nextCommand(cluster.name()).substring("quorate ".length());
+        var broken =
+                first == Phase.STARTING || phase == Phase.FINISHING
+                        ? List.<String>of()
+                        : rotation.clientsOf(first == Phase.SWITCHING);
+        return new Plan(
+                new ChangeService(app).plan(cluster, new Intent.RotateCa(first, outage), command),
+                outage,
+                broken,
+                rotation.bundle());
+    }
+
+    private static void requireHealthy(Cluster cluster) throws IOException, InterruptedException {
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var unhealthy =
+                view.members().stream()
+                        .filter(member -> !member.healthy())
+                        .map(member -> member.member().label())
+                        .toList();
+        if (view.membership().isEmpty() || !unhealthy.isEmpty()) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.VOTERS_DOWN,
+                    "cannot rotate the CAs while members are unhealthy: "
+                            + (unhealthy.isEmpty()
+                                    ? "no member responds"
+                                    : String.join(", ", unhealthy)),
+                    "Nothing was changed.",
+                    "quorate cluster status -c %s  # then start or replace them"
+                            .formatted(cluster.name()));
+        }
+    }
+}

@@ -1,0 +1,168 @@
+package dev.quorate.cli.certs;
+
+import dev.quorate.Text;
+import dev.quorate.app.certs.CaRotationService;
+import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.CommandGroup;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+
+/// Groups the commands that replace a cluster's CAs.
+@Command(
+        name = "rotate-ca",
+        description = "Replace the CAs of a cluster without downtime",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  quorate certs rotate-ca start -c prod",
+            "  quorate certs rotate-ca finish -c prod --confirm prod"
+        },
+        mixinStandardHelpOptions = true)
+public final class RotateCaCommand extends CommandGroup {
+    /// Plans one of the commands and runs it.
+    abstract static class Stage extends ChangeCommand {
+        @Mixin private ClusterOption option;
+
+        abstract Phase first();
+
+        abstract void run(CaRotationService.Plan plan, Cluster cluster)
+                throws IOException, InterruptedException;
+
+        @Override
+        public Integer call() throws IOException, InterruptedException {
+            try (var cluster = app().openManaged(option.required())) {
+                awaitReady(cluster);
+                var plan = new CaRotationService(app()).plan(cluster, first());
+                if (!plan.brokenClients().isEmpty()) {
+                    warn(
+                            "these client certificates will stop working: "
+                                    + String.join(", ", plan.brokenClients()));
+                }
+                run(plan, cluster);
+            }
+            return ExitCode.DONE;
+        }
+
+        final void warn(String text) {
+            Text.wrapped("warning: " + text, "         ").forEach(terminal()::note);
+        }
+    }
+
+    /// Implements `quorate certs rotate-ca start`.
+    @Command(
+            name = "start",
+            description = {
+                "Create new CAs and make the members trust them too",
+                "Restarts the members one at a time, and writes a bundle with the old and the new"
+                        + " CA for clients. Members keep their certificates. From then on, `certs"
+                        + " issue` signs with the new CA."
+            },
+            footer = {
+                "  quorate certs rotate-ca start -c prod --dry-run",
+                "  quorate certs rotate-ca start -c prod"
+            })
+    public static final class Start extends Stage {
+        @Override
+        Phase first() {
+            return Phase.STARTING;
+        }
+
+        @Override
+        void run(CaRotationService.Plan plan, Cluster cluster)
+                throws IOException, InterruptedException {
+            if (plan.outage()) {
+                warn(
+                        "a CA is outside its validity, so the cluster stays down until the rotation"
+                                + " is finished");
+            }
+            execute(plan.change(), prompt("Start the CA rotation"), "CA rotation started");
+            if (!change.dryRun) {
+                terminal()
+                        .next(
+                                "give every client %s as its CA file, and a new certificate:\nquorate certs issue NAME -c %s --out DIR\n%s  # after that"
+                                        .formatted(
+                                                plan.bundle(),
+                                                cluster.name(),
+                                                Phase.STARTED.nextCommand(cluster.name())));
+            }
+        }
+    }
+
+    /// Implements `quorate certs rotate-ca finish`.
+    @Command(
+            name = "finish",
+            description = {
+                "Switch the members to the new CAs and drop the old ones",
+                "Clients that lack the new CA or still use an old certificate can no longer"
+                    + " connect. This cannot be rolled back. You must type the cluster's name or"
+                    + " pass --confirm."
+            },
+            footer = {
+                "  quorate certs rotate-ca finish -c prod --dry-run",
+                "  quorate certs rotate-ca finish -c prod --confirm prod"
+            })
+    public static final class Finish extends Stage {
+        @Option(
+                names = "--confirm",
+                paramLabel = "NAME",
+                description = "Confirm by repeating the cluster's name.")
+        private @Nullable String confirm;
+
+        @Override
+        Phase first() {
+            return Phase.SWITCHING;
+        }
+
+        @Override
+        void run(CaRotationService.Plan plan, Cluster cluster)
+                throws IOException, InterruptedException {
+            warn(
+                    "every client needs %s as its CA file, and a certificate that was issued after the rotation started"
+                            .formatted(plan.bundle()));
+            execute(
+                    plan.change(),
+                    () ->
+                            terminal()
+                                    .confirmByName(
+                                            change,
+                                            confirm,
+                                            cluster.name(),
+                                            "This drops the old CAs of cluster \"%s\" and cannot be rolled back."
+                                                    .formatted(cluster.name())),
+                    "CA rotation finished");
+        }
+    }
+
+    /// Implements `quorate certs rotate-ca rollback`.
+    @Command(
+            name = "rollback",
+            description = {
+                "Abandon a CA rotation that has not been finished",
+                "Restarts the members one at a time, so that they trust only the old CAs."
+            },
+            footer = {
+                "  quorate certs rotate-ca rollback -c prod --dry-run",
+                "  quorate certs rotate-ca rollback -c prod"
+            })
+    public static final class Rollback extends Stage {
+        @Override
+        Phase first() {
+            return Phase.ROLLING_BACK;
+        }
+
+        @Override
+        void run(CaRotationService.Plan plan, Cluster cluster)
+                throws IOException, InterruptedException {
+            execute(plan.change(), prompt("Roll back the CA rotation"), "CA rotation rolled back");
+        }
+    }
+}
