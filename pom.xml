@@ -57,6 +57,7 @@
         <netty.version>4.2.20.Final</netty.version>
         <nullaway.version>0.13.8</nullaway.version>
         <picocli.version>4.7.7</picocli.version>
+        <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <protobuf.version>4.36.2</protobuf.version>
         <protoc.version>3.25.8</protoc.version>
         <quartz.version>2.5.2</quartz.version>
@@ -227,6 +228,11 @@
                 <groupId>org.snakeyaml</groupId>
                 <artifactId>snakeyaml-engine</artifactId>
                 <version>${snakeyaml-engine.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.hdrhistogram</groupId>
+                <artifactId>HdrHistogram</artifactId>
+                <version>${hdrhistogram.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.quartz-scheduler</groupId>

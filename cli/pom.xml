@@ -37,6 +37,11 @@
             <groupId>io.prometheus</groupId>
             <artifactId>prometheus-metrics-exposition-textformats</artifactId>
         </dependency>
+        <!-- Computes the latency percentiles of load tests. -->
+        <dependency>
+            <groupId>org.hdrhistogram</groupId>
+            <artifactId>HdrHistogram</artifactId>
+        </dependency>
         <!-- Runs the daemon's scheduled jobs. -->
         <dependency>
             <groupId>org.quartz-scheduler</groupId>

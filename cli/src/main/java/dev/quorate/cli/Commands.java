@@ -56,6 +56,8 @@ import dev.quorate.cli.demo.DemoCommand;
 import dev.quorate.cli.host.HostCheckCommand;
 import dev.quorate.cli.host.HostCommand;
 import dev.quorate.cli.host.HostTrustCommand;
+import dev.quorate.cli.maintenance.ClusterDefragCommand;
+import dev.quorate.cli.maintenance.ClusterLoadTestCommand;
 import dev.quorate.cli.member.MemberAddCommand;
 import dev.quorate.cli.member.MemberCommand;
 import dev.quorate.cli.member.MemberListCommand;
@@ -194,6 +196,8 @@ final class Commands {
                 new Verb("plan", ClusterPlanCommand::new),
                 new Verb("apply", ClusterApplyCommand::new),
                 new Verb("scale", ClusterScaleCommand::new),
+                new Verb("defrag", ClusterDefragCommand::new),
+                new Verb("loadtest", ClusterLoadTestCommand::new),
                 new Verb("history", ClusterHistoryCommand::new),
                 new Verb("pause", ClusterPauseCommand::new),
                 new Verb("resume", ClusterResumeCommand::new),

@@ -99,6 +99,7 @@ final class HelpLayout {
                                     new Group(
                                             "Create and change",
                                             "create plan apply scale leader destroy"),
+                                    new Group("Maintain", "defrag loadtest"),
                                     new Group("Automatic repair", "pause resume")),
                     "quorate member",
                             List.of(
@@ -120,6 +121,8 @@ final class HelpLayout {
             Set.of(
                     "cluster apply",
                     "cluster scale",
+                    "cluster defrag",
+                    "cluster loadtest",
                     "cluster pause",
                     "cluster resume",
                     "cluster leader move",

@@ -37,6 +37,7 @@ final class ClusterSupervisor implements AutoCloseable {
     private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(10);
 
     private static final Duration CONDITION_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration COMPARISON_RETRY = Duration.ofMinutes(10);
     private static final Duration LOG_ROTATION_INTERVAL = Duration.ofMinutes(5);
     private final StateDirectory directory;
     private final DaemonLock lock;
@@ -60,18 +61,21 @@ final class ClusterSupervisor implements AutoCloseable {
             Worker reconciling,
             Worker renewing,
             Worker checking,
+            Worker comparing,
             ConditionMonitor conditions,
             String uid) {
         void end() {
             reconciling.stop();
             renewing.stop();
             checking.stop();
+            comparing.stop();
         }
 
         void await() throws InterruptedException {
             reconciling.await(STOP_TIMEOUT);
             renewing.await(STOP_TIMEOUT);
             checking.await(STOP_TIMEOUT);
+            // The comparison changes nothing in the cluster, so a slow one is not awaited.
         }
     }
 
@@ -224,6 +228,11 @@ final class ClusterSupervisor implements AutoCloseable {
                                                         conditions.check(
                                                                 found,
                                                                 automation.clock().instant()))),
+                        Worker.periodic(
+                                "hashkv",
+                                name,
+                                COMPARISON_RETRY,
+                                () -> automation.compareData(state)),
                         conditions,
                         uid));
         backups.start(state, collector::storeProbed);

@@ -32,6 +32,7 @@ class StoredFormatsTest {
                     "backup.schedule.ScheduleStatus",
                     "backup.status.ArchiveWatermark",
                     "backup.status.ArchiverHeartbeat",
+                    "app.status.DataComparison",
                     "backup.status.CurrentLineage",
                     "backup.status.LatestBackup",
                     "manager.control.EndpointsHook$LastRun",
@@ -88,6 +89,10 @@ class StoredFormatsTest {
                                     path + " = " + JsonFormat.mapper().writeValueAsString(value)));
         } else if (plain.isSealed()) {
             for (var subtype : plain.getPermittedSubclasses()) {
+                if (subtype.isSealed()) {
+                    describe(subtype, path, enclosing, names);
+                    continue;
+                }
                 var kind = subtype.getAnnotation(JsonTypeName.class);
                 assertThat(kind).as("@JsonTypeName of %s", subtype).isNotNull();
                 describe(subtype, path + "[" + kind.value() + "]", enclosing, names);

@@ -50,26 +50,18 @@ class FullDatabaseIT {
                 .contains("memberID:%s alarm:NOSPACE".formatted(Long.toUnsignedString(id)));
     }
 
-    /// Runs the commands in the order that `cluster status` suggests.
     @Test
-    void compactionAndDefragmentationFreeSpace() throws Exception {
+    void defragRecoversFromFullQuotaOnceKeysAreDeleted() throws Exception {
         fill();
         assertThat(QUORATE.run("cluster", "status", "full", "--deadline", "10s").expect(4).err())
-                .contains("compaction --physical", "defrag --cluster", "alarm disarm");
-
+                .contains("Next: quorate cluster defrag -c full\n");
+        QUORATE.run("cluster", "defrag", "-c", "full", "--yes")
+                .expectRefusal(6, "still full", "delete the keys");
         etcdctl("del", "--prefix", "key-");
-        var status =
-                QUORATE.run("cluster", "status", "full", "--deadline", "10s", "-o", "json")
-                        .expect(4)
-                        .json();
-        etcdctl(
-                "--command-timeout=1h",
-                "compaction",
-                "--physical",
-                status.path("revision").asString());
-        etcdctl("--command-timeout=1h", "defrag", "--cluster");
-        etcdctl("alarm", "disarm");
-
+        assertThat(QUORATE.run("cluster", "defrag", "-c", "full").expect(7).err())
+                .contains(
+                        "archiving is disabled", "Compact the history to revision", "ALL REQUESTS");
+        QUORATE.succeed("cluster", "defrag", "-c", "full", "--yes");
         assertThat(fill()).isGreaterThan(VALUES_MAX / 4);
     }
 
@@ -90,6 +82,7 @@ class FullDatabaseIT {
           hosts:
             - {name: local-1, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}
           etcd: {quota: 16MiB}
+          backup: {archive: {enabled: false}}
         """
                 .formatted(
                         Ports.free(),

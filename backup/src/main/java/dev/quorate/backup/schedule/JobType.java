@@ -36,6 +36,12 @@ public enum JobType {
         public Optional<CronSchedule> schedule(ClusterSpec spec) {
             return spec.drills();
         }
+    },
+    DEFRAG("defrag", "defragment members with unused space") {
+        @Override
+        public Optional<CronSchedule> schedule(ClusterSpec spec) {
+            return spec.defrag().map(ClusterSpec.DefragSettings::schedule);
+        }
     };
 
     /// Avoids the top of the hour, when most snapshots run.
@@ -58,6 +64,7 @@ public enum JobType {
         return switch (this) {
             case SNAPSHOT, RETENTION -> Role.BACKUP;
             case VERIFICATION, DRILL -> Role.VERIFY;
+            case DEFRAG -> Role.OPERATION;
         };
     }
 

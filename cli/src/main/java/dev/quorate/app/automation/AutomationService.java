@@ -2,9 +2,11 @@ package dev.quorate.app.automation;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.status.DataComparison;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
@@ -14,7 +16,9 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ExternalMonitor;
 import dev.quorate.manager.control.ReconcileListener;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.StateDirectory;
 
@@ -22,6 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 
@@ -34,6 +39,7 @@ public record AutomationService(
         DaemonJobs jobs,
         InstantSource clock) {
     private static final Logger LOG = LoggerFactory.getLogger(AutomationService.class);
+    private static final Duration COMPARISON_INTERVAL = Duration.ofHours(1);
 
     /// Opens a cluster. The caller closes it.
     public Cluster open(FileClusterState state) throws IOException {
@@ -166,6 +172,38 @@ public record AutomationService(
             }
         } catch (IOException | RuntimeException e) {
             LOG.atDebug().log("cannot list clusters", e);
+        }
+    }
+
+    /// Compares the members' data if the last comparison is old, and stores the result for the
+    /// status. An inconclusive comparison keeps the last result.
+    public void compareData(FileClusterState state) throws InterruptedException {
+        try (var cluster = open(state)) {
+            var file = DataComparison.file(state);
+            var recent =
+                    file.readIfValid()
+                            .filter(last ->
+                                    Duration.between(last.at(), clock.instant())
+                                                    .abs()
+                                                    .compareTo(COMPARISON_INTERVAL)
+                                            < 0);
+            if (recent.isPresent()
+                    || cluster.record().state() != State.ACTIVE
+                    || state.locks().holder(Role.OPERATION).isPresent()) {
+                return;
+            }
+            var result =
+                    new DataComparer(cluster.etcd(), cluster.isExternal())
+                            .compare(cluster.observe(AppContext.PROBE_TIMEOUT));
+            if (result.isPresent()) {
+                watch.check();
+                file.createDirectory().write(result.get());
+            }
+        } catch (EtcdException | IOException | OperatorException e) {
+            LOG.atDebug()
+                    .addKeyValue("cluster", state.name())
+                    .setCause(e)
+                    .log("cannot compare the members' data");
         }
     }
 

@@ -157,6 +157,10 @@ public record ChangeService(AppContext app) {
                                 Role.OPERATION, request.command(), request.user(), lockTimeout);
                 var _ = progress.resumable()) {
             requireSpecUnchanged(cluster, current);
+            if (intent instanceof Intent.Defragment) {
+                return ChangeResult.of(
+                        cluster.defragment(request, lock, lockTimeout, progress.steps()));
+            }
             if (intent instanceof Intent.Remove(var member) && !desired.equals(current)) {
                 requireNotReplaced(cluster, member, desired);
             }

@@ -63,6 +63,7 @@ public record JournaledOperation(String cluster, Operation operation, boolean lo
                     Intent.Stop _,
                     Intent.Restart _,
                     Intent.RotateCa _,
+                    Intent.Defragment _,
                     Intent.MoveLeader _ ->
                     "quorate ops resume " + operation.id();
         };

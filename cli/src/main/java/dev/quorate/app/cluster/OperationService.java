@@ -131,6 +131,7 @@ public record OperationService(AppContext app) {
                     Intent.Stop _,
                     Intent.Restart _,
                     Intent.RotateCa _,
+                    Intent.Defragment _,
                     Intent.MoveLeader _ ->
                     new ChangeService(app).plan(cluster, operation.intent(), operation.command());
         };

@@ -80,10 +80,16 @@ public final class Jobs {
 
     public Map<JobType, Job> byType() {
         return Map.of(
-                JobType.SNAPSHOT, this::snapshot,
-                JobType.RETENTION, new PruneJob(stateDirectory, clock),
-                JobType.VERIFICATION, new VerificationJob(stateDirectory, clock),
-                JobType.DRILL, new DrillJob(app, binaries, identities));
+                JobType.SNAPSHOT,
+                this::snapshot,
+                JobType.RETENTION,
+                new PruneJob(stateDirectory, clock),
+                JobType.VERIFICATION,
+                new VerificationJob(stateDirectory, clock),
+                JobType.DEFRAG,
+                new DefragJob(clock),
+                JobType.DRILL,
+                new DrillJob(app, binaries, identities));
     }
 
     private Outcome snapshot(Task task) throws IOException, InterruptedException {

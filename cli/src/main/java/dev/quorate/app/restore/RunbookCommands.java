@@ -117,16 +117,17 @@ record RunbookCommands(RunbookFacts facts) {
         var tls = new ClusterSpec.TlsSettings(spec.tls().leafValidity(), spec.tls().caValidity());
         var next =
                 new ClusterSpec(
-                        successor(),
-                        spec.version(),
-                        members(),
-                        hosts,
-                        spec.etcd(),
-                        tls,
-                        spec.replacement(),
-                        spec.backup(),
-                        spec.objectives(),
-                        spec.drills());
+                                successor(),
+                                spec.version(),
+                                members(),
+                                hosts,
+                                spec.etcd(),
+                                tls,
+                                spec.replacement(),
+                                spec.backup(),
+                                spec.objectives(),
+                                spec.drills())
+                        .withDefrag(spec.defrag());
         return List.of(
                 "cat > %s <<'EOF'".formatted(successorFile()),
                 SpecWriter.yaml(next).strip(),

@@ -40,6 +40,7 @@ public record Condition(
         ALARM("Alarm", Severity.CRITICAL),
         RPO_MISSED("RpoMissed", Severity.CRITICAL),
         RTO_MISSED("RtoMissed", Severity.CRITICAL),
+        DATA_MISMATCH("DataMismatch", Severity.DEGRADED),
         LIFECYCLE_INCOMPLETE("LifecycleIncomplete", Severity.DEGRADED),
 
         MEMBER_UNHEALTHY("MemberUnhealthy", Severity.DEGRADED),

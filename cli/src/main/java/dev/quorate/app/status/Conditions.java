@@ -7,6 +7,7 @@ import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.EndpointsHook;
+import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
@@ -77,6 +78,10 @@ public final class Conditions {
                             .withRemedy(invalid.get().remedy()));
         }
         store.ifPresent(conditions::add);
+        DataComparison.file(state)
+                .readIfValid()
+                .flatMap(last -> last.condition(spec, view))
+                .ifPresent(conditions::add);
         for (var host : view.hosts()) {
             if (!host.spec().local() && !host.reachable()) {
                 var etcd = host.answered().isPresent() ? " (etcd responds)" : "";
@@ -197,7 +202,10 @@ public final class Conditions {
                                     Type.ALARM,
                                     alarm,
                                     "etcd rejects writes: it raised a %s alarm".formatted(alarm))
-                            .withRemedy(repair));
+                            .withRemedy(
+                                    alarm.equals(Alarm.NOSPACE)
+                                            ? "quorate cluster defrag -c " + spec.name()
+                                            : repair));
         }
         if (view.membership().isPresent() && quorum.voters() < spec.members()) {
             conditions.add(

@@ -7,7 +7,8 @@ import picocli.CommandLine.Command;
 /// Groups the `backup schedule` commands.
 @Command(
         name = "schedule",
-        description = "Manage scheduled snapshots, retention, verification and drills",
+        description =
+                "Manage scheduled snapshots, retention, verification, drills and defragmentation",
         footerHeading = "%nExamples:%n",
         footer = {
             "  quorate backup schedule list -c prod",
@@ -15,5 +16,5 @@ import picocli.CommandLine.Command;
         },
         mixinStandardHelpOptions = true)
 public final class ScheduleCommand extends CommandGroup {
-    static final String NAME_HELP = "Schedule: snapshot, retention, verification or drill.";
+    static final String NAME_HELP = "Schedule: snapshot, retention, verification, drill or defrag.";
 }

@@ -77,6 +77,7 @@ class RestoredSpecTest {
                     retention: {keep: 20, window: 60d}
                   objectives: {rpo: 30s}
                   drills: {cron: "0 3 * * *"}
+                  maintenance: {defrag: {cron: "30 3 * * *", threshold: 40%%}}
                 """
                         .formatted(members, store, RECIPIENT);
         return new SpecReader(directory).read("prod.yaml", text, SpecOrigin.USER).orThrow();

@@ -62,7 +62,7 @@ public final class MembershipChanger {
         if (asked.isEmpty()) {
             return new Failed("no healthy voter is available");
         }
-        var endpoint = Observer.endpoint(asked.get().host().orElseThrow().spec());
+        var endpoint = asked.get().endpoint();
         try {
             var list = etcd.members(endpoint, true, CONFIRM_DEADLINE);
             var difference = difference(list, seen.membership().orElseThrow());
@@ -164,6 +164,7 @@ public final class MembershipChanger {
                     PlanStep.StopMember _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
+                    PlanStep.DatabaseStep _,
                     PlanStep.QuarantineData _ ->
                     throw new IllegalArgumentException(step + " is not a membership change");
         };

@@ -56,7 +56,8 @@ public record StepExecutor(
         MemberCertificates certificates,
         EtcdBinaries binaries,
         Optional<RestoredData> restoredData,
-        InstantSource clock) {
+        InstantSource clock)
+        implements StepRunner {
     private static final Logger LOG = LoggerFactory.getLogger(StepExecutor.class);
 
     /// The evidence key for the etcd version with which a member was started.
@@ -78,6 +79,7 @@ public record StepExecutor(
     }
 
     /// @param seen the view that the step was decided on
+    @Override
     public StepOutcome execute(PlanStep step, ClusterView seen, LockCheck permission)
             throws IOException, InterruptedException {
         return switch (step) {
@@ -132,6 +134,8 @@ public record StepExecutor(
                 }
                 yield outcome;
             }
+            case PlanStep.DatabaseStep _ ->
+                    throw new IllegalArgumentException(step + " needs a DatabaseMaintainer");
             case AddLearner _, PromoteLearner _, MoveLeader _ ->
                     membership.change(spec.name(), step, seen, permission);
         };

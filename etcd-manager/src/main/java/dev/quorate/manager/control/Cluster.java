@@ -372,8 +372,12 @@ public final class Cluster implements AutoCloseable {
     /// would not help. Starting and stopping processes needs no TLS.
     public PlanPreview preview(Intent intent, ClusterSpec wanted)
             throws IOException, InterruptedException {
-        requireManaged();
         var now = clock.instant();
+        if (isExternal() && intent instanceof Intent.Defragment) {
+            return PlanPreview.of(
+                    wanted, observe(ProbeTimeout.NORMAL), history(intent, Map.of(), now), now);
+        }
+        requireManaged();
         var seen = state.appliedIndexes();
         var view = context.observer(wanted, true).observe(wanted, owner(), ProbeTimeout.NORMAL);
         var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
@@ -429,6 +433,7 @@ public final class Cluster implements AutoCloseable {
                     PlanStep.MoveLeader _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
+                    PlanStep.DatabaseStep _,
                     PlanStep.QuarantineData _,
                     PlanStep.RecordMemberId _,
                     PlanStep.RemoveMember _,
@@ -472,6 +477,23 @@ public final class Cluster implements AutoCloseable {
             OperationListener listener)
             throws IOException, InterruptedException {
         return context().run(request, lock, binaries, restoredData, listener);
+    }
+
+    /// Runs or resumes a defragmentation, which is the only operation on an external cluster. It
+    /// excludes snapshots, because a member would stay blocked until it has sent the whole
+    /// snapshot.
+    ///
+    /// @param lock the [Role#OPERATION] lock
+    /// @param lockTimeout how long to wait for another command's snapshot
+    public OperationReport defragment(
+            Request request, HeldLock lock, Duration lockTimeout, OperationListener listener)
+            throws IOException, InterruptedException {
+        try (var _ = lock(Role.BACKUP, request.command(), request.user(), lockTimeout)) {
+            return isExternal()
+                    ? context.defragment(
+                            request, lock, () -> observe(ProbeTimeout.NORMAL), listener)
+                    : context.defragment(request, lock, listener);
+        }
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.manager.apply.DatabaseMaintainer;
 import dev.quorate.manager.apply.IdentityTemplate;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberFlags;
@@ -196,6 +197,50 @@ public record ClusterContext(
     /// @param at the time of the original request
     record Opened(Journal.Writer writer, Instant at) {}
 
+    /// Runs or resumes a defragmentation of a managed cluster.
+    public OperationReport defragment(Request request, HeldLock lock, OperationListener listener)
+            throws IOException, InterruptedException {
+        var spec = spec();
+        var observer = observer(spec, false);
+        return defragment(
+                request,
+                lock,
+                () -> observer.observe(spec, owner(), ProbeTimeout.NORMAL),
+                listener);
+    }
+
+    OperationReport defragment(
+            Request request,
+            HeldLock lock,
+            OperationRunner.ViewSupplier views,
+            OperationListener listener)
+            throws IOException, InterruptedException {
+        var spec = spec();
+        var history = historyBuilder(state.appliedIndexes());
+        var steady = clock.steady();
+        var begun = steady.instant();
+        var opened = open(request, spec, lock);
+        return new OperationRunner(
+                        spec,
+                        views,
+                        new DatabaseMaintainer(spec, etcd),
+                        Optional.empty(),
+                        RunControl.of(lock),
+                        steady,
+                        listener)
+                .report(
+                        opened.writer(),
+                        (written, _) ->
+                                historyOf(
+                                        history,
+                                        opened.writer().id(),
+                                        request.intent(),
+                                        opened.at(),
+                                        begun,
+                                        written),
+                        begun.plus(request.timeout()));
+    }
+
     /// Begins an operation or resumes the interrupted one. A different number of voters makes it a
     /// new operation.
     Opened open(Request request, ClusterSpec spec, HeldLock lock) throws IOException {
@@ -277,6 +322,7 @@ public record ClusterContext(
                     Intent.Stop _,
                     Intent.Restart _,
                     Intent.RotateCa _,
+                    Intent.Defragment _,
                     Intent.MoveLeader _,
                     Intent.Destroy _ ->
                     false;
@@ -327,6 +373,7 @@ public record ClusterContext(
                             Intent.Stop _,
                             Intent.Restart _,
                             Intent.RotateCa _,
+                            Intent.Defragment _,
                             Intent.MoveLeader _ ->
                             "created";
                 };

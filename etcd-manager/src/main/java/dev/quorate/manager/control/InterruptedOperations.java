@@ -96,6 +96,7 @@ final class InterruptedOperations {
                     Intent.Stop _,
                     Intent.Restart _,
                     Intent.RotateCa _,
+                    Intent.Defragment _,
                     Intent.MoveLeader _,
                     Intent.Destroy _ ->
                     false;

@@ -4,10 +4,10 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.apply.StepOutcome;
 import dev.quorate.manager.apply.StepOutcome.Applied;
 import dev.quorate.manager.apply.StepOutcome.Failed;
+import dev.quorate.manager.apply.StepRunner;
 import dev.quorate.manager.control.OperationReport.StepReport;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.Planner;
@@ -54,7 +54,7 @@ final class OperationRunner {
 
     private final ClusterSpec spec;
     private final ViewSupplier views;
-    private final StepExecutor executor;
+    private final StepRunner executor;
     private final Optional<EndpointsHook> hook;
     private final RunControl turn;
     private final Clock clock;
@@ -127,7 +127,7 @@ final class OperationRunner {
     OperationRunner(
             ClusterSpec spec,
             ViewSupplier views,
-            StepExecutor executor,
+            StepRunner executor,
             Optional<EndpointsHook> hook,
             RunControl turn,
             Clock clock,

@@ -138,6 +138,7 @@ final class RemediationHistory {
             case RecordMemberId _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
+                    PlanStep.DatabaseStep _,
                     PlanStep.MoveLeader _,
                     PlanStep.PrepareHostForRestore _,
                     PlanStep.InstallRestoredData _ -> {}

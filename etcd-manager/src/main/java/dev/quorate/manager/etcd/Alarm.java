@@ -14,6 +14,9 @@ import java.util.regex.Pattern;
 /// @param member [MemberId#NONE] if etcd cannot tell which member's data is wrong
 /// @param name as shown by `etcdctl alarm list`, such as `NOSPACE`
 public record Alarm(MemberId member, String name) {
+    /// The name of the alarm for a database that has reached its quota.
+    public static final String NOSPACE = "NOSPACE";
+
     /// Go's text form of AlarmMember. Since 3.7 its spacing varies between builds
     /// (`server/etcdserver/api/v3rpc/maintenance.go`, Status). An ID of 0 is omitted.
     private static final Pattern TEXT =

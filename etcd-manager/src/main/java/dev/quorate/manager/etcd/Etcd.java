@@ -43,8 +43,26 @@ public interface Etcd extends AutoCloseable {
     long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
             throws EtcdException, IOException, InterruptedException;
 
+    /// Sends a maintenance request and waits until the member has finished it. Repeating a request
+    /// is harmless.
+    void maintain(Endpoint endpoint, Maintenance request, Duration deadline)
+            throws EtcdException, InterruptedException;
+
     @Override
     void close();
+
+    /// A request that frees database space.
+    sealed interface Maintenance {
+        /// Compacts the whole cluster, unless that was already done, and waits until this member
+        /// has freed the pages.
+        record Compact(long revision) implements Maintenance {}
+
+        /// Rewrites this member's database file. The member serves nothing in the meantime.
+        record Defragment() implements Maintenance {}
+
+        /// Disarms the NOSPACE alarm that a member has raised.
+        record DisarmNoSpace(MemberId member) implements Maintenance {}
+    }
 
     /// A change of membership or leadership.
     sealed interface MembershipChange {

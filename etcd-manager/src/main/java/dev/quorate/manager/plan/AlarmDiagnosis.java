@@ -2,6 +2,7 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
+import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -13,7 +14,7 @@ import java.util.TreeMap;
 /// Explains etcd's alarms and how to resolve them. Quorate never disarms an alarm automatically,
 /// because alarms prevent further damage.
 record AlarmDiagnosis(PlanContext context) {
-    private static final String NOSPACE = "NOSPACE";
+    private static final String NOSPACE = Alarm.NOSPACE;
     private static final String CORRUPT = "CORRUPT";
     private static final String CORRUPT_PREFIX = "etcd rejects writes (CORRUPT alarm):";
 
@@ -53,7 +54,10 @@ record AlarmDiagnosis(PlanContext context) {
                 ErrorCode.valueOf(alarm),
                 "etcd rejects writes: the %s alarm of a removed member is still active"
                         .formatted(alarm),
-                "quorate etcdctl -c %s -- alarm disarm".formatted(context.spec().name()));
+                (alarm.equals(NOSPACE)
+                                ? "quorate cluster defrag -c %s --no-compact"
+                                : "quorate etcdctl -c %s -- alarm disarm")
+                        .formatted(context.spec().name()));
     }
 
     /// Explains a CORRUPT alarm, which makes etcd reject all writes
@@ -109,8 +113,6 @@ record AlarmDiagnosis(PlanContext context) {
                         .formatted(
                                 String.join(", ", members),
                                 Text.size(context.spec().etcd().quotaBytes())),
-                // Deleting keys frees no space until their old revisions are compacted.
-                "delete the keys that you do not need\nquorate cluster status -c %1$s  # shows the current REVISION\nquorate etcdctl -c %1$s -- --command-timeout=1h compaction --physical REVISION\nquorate etcdctl -c %1$s -- --command-timeout=1h defrag --cluster\nquorate etcdctl -c %1$s -- alarm disarm"
-                        .formatted(name));
+                "quorate cluster defrag -c %s".formatted(name));
     }
 }

@@ -39,6 +39,7 @@ record MembershipPlanner(PlanContext context) {
                     replaceLost().or(this::drain).or(() -> resize(converge.onto()));
             case Intent.Repair _,
                     Intent.MoveLeader _,
+                    Intent.Defragment _,
                     Intent.Promote _,
                     Intent.Create _,
                     Intent.Restore _,

@@ -140,6 +140,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                     PlanStep.StopMember _,
                     PlanStep.PromoteLearner _,
                     PlanStep.MoveLeader _,
+                    PlanStep.DatabaseStep _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
                     PlanStep.QuarantineData _ ->

@@ -76,6 +76,8 @@ public final class Planner {
                     PlanResult.only(new ReconcilePlanner(context).decide());
             case Intent.RotateCa rotate ->
                     PlanResult.only(new CaRotationPlanner(context, rotate).decide());
+            case Intent.Defragment defragment ->
+                    PlanResult.only(new DefragPlanner(context, defragment).decide());
             case Start start -> PlanResult.only(new ProcessPlanner(context).start(start.hosts()));
             case Stop stop ->
                     PlanResult.only(

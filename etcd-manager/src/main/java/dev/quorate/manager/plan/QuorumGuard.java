@@ -50,6 +50,7 @@ record QuorumGuard(String cluster, ClusterView view) {
                             RecordMemberId _,
                             PlanStep.EnterCaPhase _,
                             PlanStep.RenewCertificates _,
+                            PlanStep.DatabaseStep _,
                             QuarantineData _ ->
                             false;
                 };
@@ -107,6 +108,8 @@ record QuorumGuard(String cluster, ClusterView view) {
             case RemoveMember remove -> without(remove.id(), now);
             case PromoteLearner promote ->
                     new Quorum(now.voters() + 1, now.healthy() + (answers(promote.id()) ? 1 : 0));
+            case PlanStep.Defragment _ -> new Quorum(now.voters(), now.healthy() - 1);
+            case PlanStep.Compact _, PlanStep.DisarmAlarm _ -> now;
             case StopMember stop ->
                     new Quorum(now.voters(), now.healthy() - (healthyVoterOn(stop.host()) ? 1 : 0));
             case PrepareHost _,

@@ -88,6 +88,7 @@ record ReconcilePlanner(PlanContext context) {
                             Intent.Restart _,
                             Intent.RotateCa _,
                             Intent.MoveLeader _,
+                            Intent.Defragment _,
                             Intent.Destroy _ ->
                             Optional.<MemberId>empty();
                 };

@@ -35,6 +35,7 @@ record SplitBrainCheck(PlanContext context) {
                     Intent.Promote _,
                     Intent.Restart _,
                     Intent.RotateCa _,
+                    Intent.Defragment _,
                     Intent.MoveLeader _ ->
                     false;
         };

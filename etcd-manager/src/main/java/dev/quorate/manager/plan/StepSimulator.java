@@ -3,6 +3,7 @@ package dev.quorate.manager.plan;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
+import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.MemberView;
@@ -115,6 +116,17 @@ public final class StepSimulator {
                                     member.id().equals(remove.id())
                                             ? Optional.empty()
                                             : Optional.of(member));
+            case PlanStep.Compact _ -> view;
+            // The new size is unknown, so the preview assumes that it is within the quota.
+            case PlanStep.Defragment defragment ->
+                    onAllAnswers(
+                            view,
+                            status ->
+                                    status.member().equals(defragment.id())
+                                            ? withDatabase(status, 0, status.errors())
+                                            : status);
+            case PlanStep.DisarmAlarm _ ->
+                    onAllAnswers(view, status -> withDatabase(status, status.dbSize(), List.of()));
             case MoveLeader move -> onAllAnswers(view, status -> ledBy(status, move.to()));
         };
     }
@@ -305,7 +317,49 @@ public final class StepSimulator {
                         .toList());
     }
 
+    private static Answered withDatabase(Answered status, long size, List<String> errors) {
+        return new Answered(
+                status.member(),
+                status.clusterId(),
+                status.leader(),
+                status.learner(),
+                status.raftTerm(),
+                status.raftIndex(),
+                status.appliedIndex(),
+                status.revision(),
+                status.version(),
+                status.storageVersion(),
+                size,
+                size,
+                status.linearizable(),
+                status.serializable(),
+                status.alarms(),
+                errors);
+    }
+
     private static ClusterView onAllAnswers(ClusterView view, UnaryOperator<Answered> change) {
+        if (!view.endpoints().isEmpty()) {
+            UnaryOperator<EndpointView> onEndpoint =
+                    at ->
+                            at.answered()
+                                    .map(status -> new EndpointView(at.url(), change.apply(status)))
+                                    .orElse(at);
+            var members =
+                    view.members().stream()
+                            .map(seen ->
+                                    new MemberView(
+                                            seen.member(),
+                                            seen.host(),
+                                            seen.state(),
+                                            seen.external().map(onEndpoint)))
+                            .toList();
+            return new ClusterView(
+                    view.at(),
+                    view.membership(),
+                    view.hosts(),
+                    members,
+                    view.endpoints().stream().map(onEndpoint).toList());
+        }
         return new ClusterView(
                 view.at(),
                 view.membership(),

@@ -16,6 +16,7 @@ import java.util.Optional;
 ///   removed a single member
 /// @param hosts members are placed on the first suitable hosts; the rest are spares
 /// @param drills the schedule of restore drills; empty if none are scheduled
+/// @param defrag scheduled defragmentation, if enabled
 /// @param endpointsHook the program and arguments to run when the voters change; empty for none
 /// @param external present for a cluster that Quorate does not manage. It has no hosts, and its
 ///   `version`, `members`, `etcd`, `tls` and `replacement` are meaningless.
@@ -30,6 +31,7 @@ public record ClusterSpec(
         BackupSettings backup,
         ObjectiveSettings objectives,
         Optional<CronSchedule> drills,
+        Optional<DefragSettings> defrag,
         List<String> endpointsHook,
         Optional<ExternalSpec> external) {
     public ClusterSpec {
@@ -60,6 +62,7 @@ public record ClusterSpec(
                 backup,
                 objectives,
                 drills,
+                Optional.empty(),
                 List.of(),
                 Optional.empty());
     }
@@ -77,6 +80,7 @@ public record ClusterSpec(
                 backup,
                 objectives,
                 drills,
+                defrag,
                 endpointsHook,
                 Optional.of(wanted));
     }
@@ -156,6 +160,27 @@ public record ClusterSpec(
     /// @param sharePercent the percentage of stored data to verify per run, round-robin; 1 to 100
     public record VerificationSettings(CronSchedule schedule, int sharePercent) {}
 
+    /// @param thresholdPercent the unused share of a member's database from which it is
+    ///   defragmented
+    public record DefragSettings(CronSchedule schedule, int thresholdPercent) {}
+
+    public ClusterSpec withDefrag(Optional<DefragSettings> wanted) {
+        return new ClusterSpec(
+                name,
+                version,
+                members,
+                hosts,
+                etcd,
+                tls,
+                replacement,
+                backup,
+                objectives,
+                drills,
+                wanted,
+                endpointsHook,
+                external);
+    }
+
     /// Recovery objectives. A missed objective raises an alert.
     ///
     /// @param rpo the maximum acceptable data loss, as a duration
@@ -170,16 +195,17 @@ public record ClusterSpec(
     public ClusterSpec inheriting(ClusterSpec source) {
         var managed = source.external.isEmpty() ? source : this;
         return new ClusterSpec(
-                name,
-                version,
-                members,
-                hosts,
-                managed.etcd,
-                new TlsSettings(managed.tls.leafValidity(), managed.tls.caValidity()),
-                managed.replacement,
-                source.backup,
-                source.objectives,
-                source.drills);
+                        name,
+                        version,
+                        members,
+                        hosts,
+                        managed.etcd,
+                        new TlsSettings(managed.tls.leafValidity(), managed.tls.caValidity()),
+                        managed.replacement,
+                        source.backup,
+                        source.objectives,
+                        source.drills)
+                .withDefrag(source.defrag);
     }
 
     /// Returns the size of a cluster that replaces this one. An even size is rounded down, which
@@ -204,6 +230,7 @@ public record ClusterSpec(
                 backup,
                 objectives,
                 drills,
+                defrag,
                 endpointsHook,
                 Optional.empty());
     }
@@ -225,6 +252,7 @@ public record ClusterSpec(
                 backup,
                 objectives,
                 drills,
+                defrag,
                 endpointsHook,
                 external);
     }
@@ -274,6 +302,7 @@ public record ClusterSpec(
                 wantedBackup,
                 objectives,
                 drills,
+                defrag,
                 endpointsHook,
                 external);
     }

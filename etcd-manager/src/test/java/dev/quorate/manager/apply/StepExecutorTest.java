@@ -294,6 +294,11 @@ class StepExecutorTest {
     /// @param answering the duration of a linearizable read
     private record Removing(Duration answering) implements Etcd {
         @Override
+        public void maintain(Endpoint endpoint, Maintenance request, Duration deadline) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
                 throws EtcdException {
             if (barrier && deadline.compareTo(answering) < 0) {

@@ -110,6 +110,11 @@ class SplitDetectionTest {
         }
 
         @Override
+        public void maintain(Endpoint endpoint, Maintenance request, Duration deadline) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public EndpointProbe probe(Endpoint endpoint, Duration deadline) {
             var id = at(endpoint);
             return new EndpointProbe(

@@ -31,7 +31,7 @@ class AlarmDiagnosisTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.NOSPACE);
         assertThat(refusal.problem()).contains("2 GiB", "no data is lost");
-        assertThat(refusal.remedy()).containsSubsequence("compaction", "defrag", "alarm disarm");
+        assertThat(refusal.remedy()).isEqualTo("quorate cluster defrag -c c");
     }
 
     @Test
@@ -82,7 +82,9 @@ class AlarmDiagnosisTest {
             var refusal = healthy.host(1, at -> withAlarm(at, alarm, REMOVED)).refusal();
             assertThat(refusal.code().name()).isEqualTo(alarm);
             assertThat(refusal.problem()).contains("rejects writes", "removed member");
-            assertThat(refusal.remedy()).endsWith("alarm disarm").doesNotContain("replace");
+            assertThat(refusal.remedy())
+                    .endsWith(alarm.equals("NOSPACE") ? "defrag -c c --no-compact" : "alarm disarm")
+                    .doesNotContain("replace");
         }
     }
 

@@ -35,12 +35,17 @@ record CommandActor(
             world.log("%s took the operation lock", program.name());
             world.stateDirectory().write(program, change.apply(world.stateDirectory().spec()));
             var report =
-                    context.run(
-                            new Request(intent, what, "ann", TIMEOUT),
-                            hold,
-                            binaries,
-                            Optional.empty(),
-                            OperationListener.none());
+                    intent instanceof Intent.Defragment
+                            ? context.defragment(
+                                    new Request(intent, what, "ann", TIMEOUT),
+                                    hold,
+                                    OperationListener.none())
+                            : context.run(
+                                    new Request(intent, what, "ann", TIMEOUT),
+                                    hold,
+                                    binaries,
+                                    Optional.empty(),
+                                    OperationListener.none());
             if (intent instanceof Intent.Create) {
                 world.stateDirectory()
                         .write(world.stateDirectory().record().in(ClusterRecord.State.ACTIVE));

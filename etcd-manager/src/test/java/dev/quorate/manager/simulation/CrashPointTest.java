@@ -32,6 +32,7 @@ class CrashPointTest {
                 "COMMAND_RESTART",
                 "COMMAND_STOP",
                 "COMMAND_MOVE_LEADER",
+                "COMMAND_DEFRAG",
                 "WIPE",
                 "HOST_LOST"
             })

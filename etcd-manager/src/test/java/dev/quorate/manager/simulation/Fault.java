@@ -76,6 +76,7 @@ record Fault(Duration at, Kind kind, int machine, int other, Duration lasting, i
         COMMAND_SHRINK,
         COMMAND_MOVE_LEADER,
         COMMAND_STOP,
+        COMMAND_DEFRAG,
         /// A data directory is rolled back to a copy that is `lasting` old.
         DATA_ROLLBACK
     }

@@ -228,6 +228,8 @@ final class FaultInjector {
                                     simulation.command(
                                             new Intent.Replace(id, Optional.empty()),
                                             same -> same));
+            case COMMAND_DEFRAG ->
+                    simulation.command(new Intent.Defragment(0, 1, true), same -> same);
             case COMMAND_GROW -> resize(2);
             case COMMAND_SHRINK -> resize(-2);
             case COMMAND_MOVE_LEADER ->

@@ -49,6 +49,12 @@ class ForwardingEtcd implements Etcd {
     }
 
     @Override
+    public void maintain(Endpoint endpoint, Maintenance request, Duration deadline)
+            throws EtcdException, InterruptedException {
+        delegate.maintain(endpoint, request, deadline);
+    }
+
+    @Override
     public void close() {
         delegate.close();
     }

@@ -1,7 +1,9 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.simulation.Entry.Change;
 import dev.quorate.manager.state.JournalEntry;
 
@@ -117,6 +119,15 @@ final class Invariants {
     /// Records the voters before a change.
     void remember(QuorumState truth) {
         membership.remember(truth);
+    }
+
+    /// Called before a compaction, a defragmentation or a disarm request is sent.
+    void beforeMaintenance(SimulatedProcess program, Machine machine, Etcd.Maintenance request) {
+        operations.checkHoldsLock(program);
+        operations.announced(program, PlanStep.DatabaseStep.class, request.toString());
+        if (request instanceof Etcd.Maintenance.Defragment) {
+            operations.defragmenting(program, machine);
+        }
     }
 
     /// Called after a membership change has committed.

@@ -21,6 +21,7 @@ import java.util.Optional;
 final class ModelEtcd implements Etcd {
     private static final Duration ANSWER = Duration.ofMillis(3);
 
+    static final Duration DEFRAGMENTATION = Duration.ofSeconds(8);
     private final World world;
     private final SimulatedProcess program;
 
@@ -222,6 +223,45 @@ final class ModelEtcd implements Etcd {
     public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
             throws EtcdException {
         throw new EtcdException(Kind.UNSUPPORTED, "snapshots are not modeled");
+    }
+
+    @Override
+    public void maintain(Endpoint endpoint, Maintenance request, Duration deadline)
+            throws EtcdException, InterruptedException {
+        var machine = world.machineAt(endpoint);
+        var served =
+                program.effect(
+                        "ask %s to %s".formatted(endpoint, request), () -> serve(machine, request));
+        program.spend(
+                served && request instanceof Maintenance.Defragment
+                        ? DEFRAGMENTATION
+                        : answer(machine));
+        if (!served) {
+            throw new EtcdException(Kind.UNREACHABLE, endpoint + " does not answer");
+        }
+    }
+
+    /// A member is frozen while it is defragmented, even if the caller is killed.
+    private boolean serve(Machine machine, Maintenance request) {
+        world.invariants().beforeMaintenance(program, machine, request);
+        if (!machine.up()
+                || !world.network().clientOpen(machine.index())
+                || machine.process().filter(Member::responds).isEmpty()) {
+            return false;
+        }
+        switch (request) {
+            case Maintenance.Compact _ -> {}
+            case Maintenance.DisarmNoSpace(var member) ->
+                    world.alarms()
+                            .removeIf(alarm ->
+                                    alarm.name().equals("NOSPACE")
+                                            && alarm.member().equals(member));
+            case Maintenance.Defragment() -> {
+                machine.freeze();
+                world.timeline().after(DEFRAGMENTATION, machine::thaw);
+            }
+        }
+        return true;
     }
 
     @Override

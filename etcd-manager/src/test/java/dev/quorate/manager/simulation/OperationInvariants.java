@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,6 +33,7 @@ final class OperationInvariants {
     private final Map<SimulatedProcess, Pending> pending = new HashMap<>();
     private final Map<String, List<Long>> restarts = new HashMap<>();
     private final Set<String> stopped = new HashSet<>();
+    private final Map<Machine, Long> defragmentedUntil = new LinkedHashMap<>();
     private long membershipEpoch;
 
     /// A step whose intent is in the journal.
@@ -45,6 +47,22 @@ final class OperationInvariants {
     void forgetCounts() {
         restarts.clear();
         stopped.clear();
+    }
+
+    /// Checks that no two members are defragmented at once, even by different processes.
+    void defragmenting(SimulatedProcess program, Machine machine) {
+        defragmentedUntil.forEach((other, until) -> {
+            if (other != machine
+                    && world.now() < until
+                    && !program.inFlight()
+                    && other.process().filter(member -> !member.responds()).isPresent()) {
+                throw new Violation(
+                        "one-defragmentation-at-a-time",
+                        "%s defragments %s while %s is blocked"
+                                .formatted(program.name(), machine.name(), other.name()));
+            }
+        });
+        defragmentedUntil.put(machine, world.now() + ModelEtcd.DEFRAGMENTATION.toNanos());
     }
 
     long membershipEpoch() {
@@ -110,6 +128,7 @@ final class OperationInvariants {
                     PlanStep.PromoteLearner _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
+                    PlanStep.DatabaseStep _,
                     PlanStep.MoveLeader _ ->
                     Optional.empty();
         };
@@ -228,7 +247,8 @@ final class OperationInvariants {
     /// Checks whether an operation cleans up after removed members. Start, stop and restart do not.
     boolean clears(String operation) {
         var intent = intents.get(operation);
-        return !(intent instanceof Intent.Start
+        return !(intent instanceof Intent.Defragment
+                || intent instanceof Intent.Start
                 || intent instanceof Intent.Stop
                 || intent instanceof Intent.Restart);
     }

@@ -205,6 +205,7 @@ final class ScenarioGenerator {
                     COMMAND_RESTART,
                     COMMAND_GROW,
                     COMMAND_SHRINK,
+                    COMMAND_DEFRAG,
                     COMMAND_MOVE_LEADER ->
                     new Fault(at, kind, -1, -1, Duration.ZERO, 0);
             case MANAGER_KILLED_BEFORE_EFFECT, MANAGER_KILLED_AFTER_EFFECT ->

@@ -34,6 +34,11 @@ record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, Watc
     }
 
     @Override
+    public void maintain(Endpoint endpoint, Maintenance request, Duration deadline) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public EndpointProbe probe(Endpoint endpoint, Duration deadline) {
         return machine.serving()
                 .map(life ->

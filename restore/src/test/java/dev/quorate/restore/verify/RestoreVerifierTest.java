@@ -54,6 +54,11 @@ class RestoreVerifierTest {
         private static final MemberId MEMBER = new MemberId(7);
 
         @Override
+        public void maintain(Endpoint endpoint, Maintenance request, Duration deadline) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public EndpointProbe probe(Endpoint endpoint, Duration deadline) {
             var status =
                     new EndpointProbe.Status(

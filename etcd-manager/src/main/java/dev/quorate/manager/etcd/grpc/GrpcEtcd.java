@@ -8,7 +8,11 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.etcd.proto.AlarmRequest;
+import dev.quorate.manager.etcd.proto.AlarmType;
 import dev.quorate.manager.etcd.proto.ClusterGrpc;
+import dev.quorate.manager.etcd.proto.CompactionRequest;
+import dev.quorate.manager.etcd.proto.DefragmentRequest;
 import dev.quorate.manager.etcd.proto.HashKVRequest;
 import dev.quorate.manager.etcd.proto.KVGrpc;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
@@ -145,6 +149,46 @@ public final class GrpcEtcd implements Etcd {
             return ResponseMapper.hash(response, revision);
         } catch (StatusException e) {
             throw GrpcFailures.of(endpoint, "HashKV at revision " + revision, deadline, e);
+        }
+    }
+
+    @Override
+    public void maintain(Endpoint endpoint, Maintenance request, Duration deadline)
+            throws EtcdException, InterruptedException {
+        var connection = channels.to(endpoint);
+        var options = within(deadline);
+        try {
+            switch (request) {
+                case Maintenance.Compact(var revision) ->
+                        connection.call(
+                                KVGrpc.getCompactMethod(),
+                                CompactionRequest.newBuilder()
+                                        .setRevision(revision)
+                                        .setPhysical(true)
+                                        .build(),
+                                options);
+                case Maintenance.Defragment() ->
+                        connection.call(
+                                MaintenanceGrpc.getDefragmentMethod(),
+                                DefragmentRequest.getDefaultInstance(),
+                                options);
+                case Maintenance.DisarmNoSpace(var member) ->
+                        connection.call(
+                                MaintenanceGrpc.getAlarmMethod(),
+                                AlarmRequest.newBuilder()
+                                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                                        .setAlarm(AlarmType.NOSPACE)
+                                        .setMemberID(member.value())
+                                        .build(),
+                                options);
+            }
+        } catch (StatusException e) {
+            // etcd reports this only after earlier compactions have finished (`mvcc/kvstore.go`,
+            // compactBarrier).
+            if (!GrpcFailures.errorText(e.getStatus())
+                    .endsWith("required revision has been compacted")) {
+                throw GrpcFailures.of(endpoint, "maintenance request", deadline, e);
+            }
         }
     }
 

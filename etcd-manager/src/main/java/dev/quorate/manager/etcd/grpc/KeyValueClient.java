@@ -13,6 +13,7 @@ import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
+import io.etcd.jetcd.options.WatchOption;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -21,6 +22,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 
+import java.io.Closeable;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -204,6 +206,65 @@ public final class KeyValueClient implements AutoCloseable {
         }
     }
 
+    /// The revision of a put, and the mod revision that the key had before, or 0 if it did not
+    /// exist.
+    public record Replaced(long revision, long previousRevision) {}
+
+    /// Writes a key that is deleted when the lease ends.
+    public Replaced replace(String key, byte[] value, long lease)
+            throws EtcdException, InterruptedException {
+        var option = PutOption.builder().withLeaseId(lease).withPrevKV().build();
+        var response =
+                await("put " + key, () -> keys.put(bytes(key), ByteSequence.from(value), option));
+        return new Replaced(
+                response.getHeader().getRevision(),
+                response.hasPrevKv() ? response.getPrevKv().getModRevision() : 0);
+    }
+
+    /// Returns the first keys with a prefix.
+    public List<Entry> list(String prefix, int limit) throws EtcdException, InterruptedException {
+        var option = GetOption.builder().isPrefix(true).withLimit(limit).build();
+        return await("list " + prefix, () -> keys.get(bytes(prefix), option)).getKvs().stream()
+                .map(Entry::of)
+                .toList();
+    }
+
+    /// Passes the value of every put under a prefix to a consumer. The watch moves to another
+    /// member if its member fails.
+    public Closeable watch(String prefix, long fromRevision, Consumer<byte[]> values) {
+        var option =
+                WatchOption.builder()
+                        .isPrefix(true)
+                        .withRevision(fromRevision)
+                        .withNoDelete(true)
+                        .build();
+        return client.getWatchClient()
+                .watch(
+                        bytes(prefix),
+                        option,
+                        response ->
+                                response.getEvents()
+                                        .forEach(event ->
+                                                values.accept(
+                                                        event.getKeyValue()
+                                                                .getValue()
+                                                                .getBytes())));
+    }
+
+    public long grantLease(Duration ttl) throws EtcdException, InterruptedException {
+        return await("lease grant", () -> client.getLeaseClient().grant(ttl.toSeconds())).getID();
+    }
+
+    /// @return the new TTL in seconds
+    public long renewLease(long lease) throws EtcdException, InterruptedException {
+        return await("lease renewal", () -> client.getLeaseClient().keepAliveOnce(lease)).getTTL();
+    }
+
+    /// Deletes a lease and its keys.
+    public void revokeLease(long lease) throws EtcdException, InterruptedException {
+        await("lease revocation", () -> client.getLeaseClient().revoke(lease));
+    }
+
     private <T> T await(String call, Supplier<CompletableFuture<T>> request)
             throws EtcdException, InterruptedException {
         try {
@@ -240,8 +301,12 @@ public final class KeyValueClient implements AutoCloseable {
         @Override
         public <RequestT, ResponseT> ClientCall<RequestT, ResponseT> interceptCall(
                 MethodDescriptor<RequestT, ResponseT> method, CallOptions options, Channel next) {
+            var watch = method.getFullMethodName().endsWith("/Watch");
             return next.newCall(
-                    method, options.withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS));
+                    method,
+                    watch
+                            ? options
+                            : options.withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS));
         }
     }
 }

@@ -59,6 +59,15 @@ public sealed interface Intent {
     @JsonTypeName("Promote")
     record Promote(MemberId learner) implements Intent {}
 
+    /// Defragments the voters one at a time.
+    ///
+    /// @param thresholdPercent the unused share of its database from which a member is
+    ///   defragmented; 0 for every member
+    /// @param compactTo the revision to compact first; 0 for none
+    /// @param disarm whether to disarm a NOSPACE alarm afterward
+    @JsonTypeName("Defragment")
+    record Defragment(int thresholdPercent, long compactTo, boolean disarm) implements Intent {}
+
     @JsonTypeName("Start")
     record Start(List<String> hosts) implements Intent {
         public Start {
@@ -125,6 +134,7 @@ public sealed interface Intent {
                     Restart _,
                     RotateCa _,
                     MoveLeader _,
+                    Defragment _,
                     Destroy _ ->
                     List.of();
         };
@@ -141,6 +151,7 @@ public sealed interface Intent {
                     Restart _,
                     RotateCa _,
                     MoveLeader _,
+                    Defragment _,
                     Destroy _ ->
                     false;
         };

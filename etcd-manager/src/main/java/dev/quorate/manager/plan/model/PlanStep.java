@@ -60,6 +60,21 @@ public sealed interface PlanStep {
     @JsonTypeName("MoveLeader")
     record MoveLeader(MemberId from, MemberId to, String member) implements PlanStep {}
 
+    /// A step that frees database space. Unlike other steps, it lasts until etcd has finished the
+    /// work.
+    sealed interface DatabaseStep extends PlanStep {}
+
+    /// Discards the history before a revision.
+    @JsonTypeName("Compact")
+    record Compact(long revision) implements DatabaseStep {}
+
+    @JsonTypeName("Defragment")
+    record Defragment(MemberId id, String member) implements DatabaseStep {}
+
+    /// Disarms all NOSPACE alarms.
+    @JsonTypeName("DisarmAlarm")
+    record DisarmAlarm() implements DatabaseStep {}
+
     /// Moves a member's data and identity record into quarantine. Nothing is deleted.
     @JsonTypeName("QuarantineData")
     record QuarantineData(String host, String member, String reason) implements PlanStep {}
@@ -113,6 +128,7 @@ public sealed interface PlanStep {
                     MoveLeader _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
+                    DatabaseStep _,
                     QuarantineData _ ->
                     false;
         };
@@ -137,6 +153,9 @@ public sealed interface PlanStep {
                     "add %s on %s as a learner".formatted(step.member(), step.host());
             case PromoteLearner step -> "promote %s to voter".formatted(step.member());
             case RemoveMember step -> "remove %s (ID %s)".formatted(step.member(), step.id());
+            case Compact step -> "compact the history to revision " + step.revision();
+            case Defragment step -> "defragment " + step.member();
+            case DisarmAlarm _ -> "disarm the NOSPACE alarm";
             case MoveLeader step -> "transfer leadership to %s".formatted(step.member());
             case RenewCertificates step -> "renew the certificates of " + step.member();
             case EnterCaPhase step ->
@@ -169,6 +188,9 @@ public sealed interface PlanStep {
                     "Added %s as a learner on host %s".formatted(step.member(), step.host());
             case PromoteLearner step -> "Promoted %s to voter".formatted(step.member());
             case RemoveMember step -> "Removed %s (ID %s)".formatted(step.member(), step.id());
+            case Compact step -> "Compacted the history to revision " + step.revision();
+            case Defragment step -> "Defragmented " + step.member();
+            case DisarmAlarm _ -> "Disarmed the NOSPACE alarm";
             case MoveLeader step -> "Transferred leadership to " + step.member();
             case RenewCertificates step -> "Renewed the certificates of " + step.member();
             case EnterCaPhase step ->

@@ -1,5 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
+import dev.quorate.manager.spec.ClusterSpec.DefragSettings;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 import dev.quorate.manager.spec.cron.Cron;
 import dev.quorate.manager.spec.cron.CronSchedule;
@@ -7,6 +8,7 @@ import dev.quorate.manager.spec.value.DidYouMean;
 import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.value.InvalidValueException;
 import dev.quorate.manager.spec.yaml.Section;
+import dev.quorate.manager.spec.yaml.SectionSchema;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
 import java.time.ZoneId;
@@ -15,10 +17,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Decodes the schedules `spec.backup.snapshots`, `spec.backup.verification` and `spec.drills`.
+/// Decodes the schedules of backups, verification, drills and defragmentation.
 public final class ScheduleDecoder {
     public static final ZoneId ZONE_DEFAULT = ZoneId.of("UTC");
     static final int SHARE_DEFAULT = 10;
+    private static final int THRESHOLD_DEFAULT = 30;
     static final CronSchedule SNAPSHOTS_DEFAULT =
             new CronSchedule(Cron.parse("0 * * * *"), ZONE_DEFAULT);
     static final VerificationSettings VERIFICATION_DEFAULT =
@@ -52,6 +55,20 @@ public final class ScheduleDecoder {
                         ? section.optional("timeZone", ScheduleDecoder::zone, ZONE_REMEDY)
                         : Optional.of(ZONE_DEFAULT);
         return cron.flatMap(due -> zone.map(clocks -> new CronSchedule(due, clocks)));
+    }
+
+    /// @param spec the section `spec`
+    static Optional<DefragSettings> defrag(Section spec) {
+        return spec.section("maintenance", SectionSchema.MAINTENANCE)
+                .flatMap(maintenance -> maintenance.section("defrag", SectionSchema.DEFRAG))
+                .filter(Section::enabled)
+                .flatMap(section -> {
+                    var threshold =
+                            section.optional("threshold", ScheduleDecoder::share, SHARE_REMEDY);
+                    return schedule(section)
+                            .map(due ->
+                                    new DefragSettings(due, threshold.orElse(THRESHOLD_DEFAULT)));
+                });
     }
 
     static VerificationSettings verification(Section section) {

@@ -110,6 +110,7 @@ public final class SpecDecoder {
                 backup,
                 objectives,
                 drills,
+                Optional.empty(),
                 List.of(),
                 Optional.of(external));
     }
@@ -134,14 +135,16 @@ public final class SpecDecoder {
         var backup = new BackupDecoder(section.section("backup", SectionSchema.BACKUP)).settings();
         var objectives = objectives(section, backup);
         var drills = drills(section);
+        var defrag = ScheduleDecoder.defrag(section);
         return problems.isEmpty()
                 ? Optional.of(
                         external(
-                                name.orElseThrow().text(),
-                                external.orElseThrow(),
-                                backup,
-                                objectives,
-                                drills))
+                                        name.orElseThrow().text(),
+                                        external.orElseThrow(),
+                                        backup,
+                                        objectives,
+                                        drills)
+                                .withDefrag(defrag))
                 : Optional.empty();
     }
 
@@ -182,6 +185,7 @@ public final class SpecDecoder {
                         .orElse(ReplacementDecoder.DEFAULT);
         var objectives = objectives(section, backup);
         var drills = drills(section);
+        var defrag = ScheduleDecoder.defrag(section);
         var hook =
                 section.section("hooks", SectionSchema.HOOKS)
                         .map(SpecDecoder::hook)
@@ -213,6 +217,7 @@ public final class SpecDecoder {
                         backup,
                         objectives,
                         drills,
+                        defrag,
                         hook,
                         Optional.empty()));
     }

@@ -53,6 +53,13 @@ public final class SpecWriter {
                     open(1, "drills");
                     schedule(2, drills);
                 });
+        spec.defrag()
+                .ifPresent(defrag -> {
+                    open(1, "maintenance");
+                    open(2, "defrag");
+                    schedule(3, defrag.schedule());
+                    literal(3, "threshold", defrag.thresholdPercent() + "%");
+                });
     }
 
     private void managed(ClusterSpec spec) {

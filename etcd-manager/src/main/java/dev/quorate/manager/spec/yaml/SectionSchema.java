@@ -36,6 +36,7 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                             "backup",
                             "objectives",
                             "drills",
+                            "maintenance",
                             "external",
                             "ssh",
                             "hooks"),
@@ -132,6 +133,13 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
     public static final SectionSchema DRILLS =
             new SectionSchema("spec.drills", List.of("enabled", "cron", "timeZone"), Map.of());
 
+    public static final SectionSchema MAINTENANCE =
+            new SectionSchema("spec.maintenance", List.of("defrag"), Map.of());
+    public static final SectionSchema DEFRAG =
+            new SectionSchema(
+                    "spec.maintenance.defrag",
+                    List.of("enabled", "cron", "timeZone", "threshold"),
+                    Map.of());
     public static final SectionSchema ENCRYPTION =
             new SectionSchema("spec.backup.encryption", List.of("enabled", "recipients"), Map.of());
 
@@ -173,6 +181,8 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     VERIFICATION,
                     OBJECTIVES,
                     DRILLS,
+                    MAINTENANCE,
+                    DEFRAG,
                     EXTERNAL,
                     EXTERNAL_TLS,
                     EXTERNAL_AUTH,

@@ -187,6 +187,7 @@ class BootstrapInvariantsTest {
                             .map(Answered::member)
                             .contains(latch.id());
             case PlanStep.AddLearner _,
+                    PlanStep.DatabaseStep _,
                     PlanStep.PromoteLearner _,
                     PlanStep.RemoveMember _,
                     PlanStep.StopMember _,

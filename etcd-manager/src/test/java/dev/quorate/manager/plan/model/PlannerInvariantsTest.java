@@ -302,6 +302,7 @@ class PlannerInvariantsTest {
                     assertThat(serves(view.member(move.to()).orElseThrow())).as(what).isTrue();
             case PlanStep.RecordMemberId latch ->
                     assertThat(view.member(latch.id())).as(what).isPresent();
+            case PlanStep.DatabaseStep _ -> assertThat(healthy).as(what).isEqualTo(voters);
             case PlanStep.PrepareHostForRestore _,
                     PlanStep.InstallRestoredData _,
                     PlanStep.EnterCaPhase _,

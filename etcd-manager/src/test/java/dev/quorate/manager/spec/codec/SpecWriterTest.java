@@ -171,38 +171,47 @@ class SpecWriterTest {
                 hosts.add(host(i));
             }
             return new ClusterSpec(
-                    oneOf("prod", "yes", "123", "0x1", "a-b", "null"),
-                    EtcdVersion.parse(oneOf("3.4.23", "3.5.35", "3.6.0", "3.7.12")),
-                    1 + random.nextInt(Math.min(7, hosts.size())),
-                    hosts,
-                    new EtcdSettings((16L << 20) + random.nextLong(99L << 30), flags()),
-                    new TlsSettings(
-                            Duration.ofMillis(3_600_000 + random.nextInt(1_000_000_000)),
-                            Duration.ofDays(20 + random.nextInt(10_000))),
-                    new ReplacementSettings(
-                            random.nextBoolean(),
-                            Duration.ofSeconds(1 + random.nextInt(100_000)),
-                            Duration.ofMillis(1_000 + random.nextInt(100_000_000)),
-                            1 + random.nextInt(24)),
-                    new BackupSettings(
-                            store(),
-                            random.nextBoolean() ? List.of() : List.of(RECIPIENT, RECIPIENT),
-                            random.nextBoolean() ? List.of() : List.of(RECIPIENT),
-                            maybe(schedule()),
-                            Optional.of(
-                                    new FlushSettings(
-                                            Duration.ofMillis(1_000 + random.nextInt(3_599_001)),
-                                            (64L << 10) + random.nextLong(255L << 20))),
-                            new RetentionSettings(
-                                    1 + random.nextInt(10_000),
-                                    Duration.ofHours(1 + random.nextInt(800_000)),
-                                    random.nextInt(3_661),
-                                    random.nextInt(521)),
-                            maybe(new VerificationSettings(schedule(), 1 + random.nextInt(100)))),
-                    new ObjectiveSettings(
-                            maybe(Duration.ofHours(1 + random.nextInt(8_000))),
-                            maybe(Duration.ofSeconds(1 + random.nextInt(8_000)))),
-                    maybe(schedule()));
+                            oneOf("prod", "yes", "123", "0x1", "a-b", "null"),
+                            EtcdVersion.parse(oneOf("3.4.23", "3.5.35", "3.6.0", "3.7.12")),
+                            1 + random.nextInt(Math.min(7, hosts.size())),
+                            hosts,
+                            new EtcdSettings((16L << 20) + random.nextLong(99L << 30), flags()),
+                            new TlsSettings(
+                                    Duration.ofMillis(3_600_000 + random.nextInt(1_000_000_000)),
+                                    Duration.ofDays(20 + random.nextInt(10_000))),
+                            new ReplacementSettings(
+                                    random.nextBoolean(),
+                                    Duration.ofSeconds(1 + random.nextInt(100_000)),
+                                    Duration.ofMillis(1_000 + random.nextInt(100_000_000)),
+                                    1 + random.nextInt(24)),
+                            new BackupSettings(
+                                    store(),
+                                    random.nextBoolean()
+                                            ? List.of()
+                                            : List.of(RECIPIENT, RECIPIENT),
+                                    random.nextBoolean() ? List.of() : List.of(RECIPIENT),
+                                    maybe(schedule()),
+                                    Optional.of(
+                                            new FlushSettings(
+                                                    Duration.ofMillis(
+                                                            1_000 + random.nextInt(3_599_001)),
+                                                    (64L << 10) + random.nextLong(255L << 20))),
+                                    new RetentionSettings(
+                                            1 + random.nextInt(10_000),
+                                            Duration.ofHours(1 + random.nextInt(800_000)),
+                                            random.nextInt(3_661),
+                                            random.nextInt(521)),
+                                    maybe(
+                                            new VerificationSettings(
+                                                    schedule(), 1 + random.nextInt(100)))),
+                            new ObjectiveSettings(
+                                    maybe(Duration.ofHours(1 + random.nextInt(8_000))),
+                                    maybe(Duration.ofSeconds(1 + random.nextInt(8_000)))),
+                            maybe(schedule()))
+                    .withDefrag(
+                            maybe(
+                                    new ClusterSpec.DefragSettings(
+                                            schedule(), 1 + random.nextInt(100))));
         }
 
         private CronSchedule schedule() {

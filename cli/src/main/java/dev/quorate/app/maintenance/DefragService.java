@@ -1,0 +1,117 @@
+package dev.quorate.app.maintenance;
+
+import dev.quorate.Await;
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.ChangePlan;
+import dev.quorate.app.cluster.ChangeService;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.Alarm;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.model.Intent;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+
+/// Plans defragmentation on request, including the recovery from a full quota.
+public record DefragService(AppContext app) {
+    /// The longest wait for a running archiver to upload the latest writes.
+    private static final Duration ARCHIVE_WAIT = Duration.ofSeconds(30);
+
+    /// @param compact whether to compact first; empty to do so only if the database is full
+    public ChangePlan plan(
+            Cluster cluster,
+            int thresholdPercent,
+            Optional<Boolean> compact,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var full = view.alarms().containsKey(Alarm.NOSPACE);
+        var compactTo =
+                compact.orElse(full) && view.leader().isPresent()
+                        ? compactable(cluster, view, compact.isPresent(), progress)
+                        : 0;
+        // etcd updates the size in use only with later writes, so it does not show what a
+        // compaction has freed.
+        var intent =
+                new Intent.Defragment(
+                        full || compactTo > 0 ? 0 : thresholdPercent, compactTo, full);
+        var command =
+                "cluster defrag -c "
+                        + cluster.name()
+                        + compact.map(wanted -> wanted ? " --compact" : " --no-compact").orElse("");
+        return new ChangeService(app).plan(cluster, intent, command);
+    }
+
+    /// Returns the highest revision that can be compacted without causing a gap in the archive, or
+    /// 0 for none.
+    private long compactable(
+            Cluster cluster, ClusterView view, boolean required, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var revision = view.revision();
+        if (cluster.spec().backup().archive().isEmpty()) {
+            progress.note(
+                    "warning: archiving is disabled, so compacted revisions can be restored only"
+                            + " from existing snapshots");
+            return revision;
+        }
+        var clusterId = "%016x".formatted(view.membership().orElseThrow().clusterId());
+        try (var _ = progress.task("Waiting for the archive to reach revision " + revision)) {
+            Await.until(
+                    ARCHIVE_WAIT,
+                    () ->
+                            archived(cluster, clusterId) >= revision
+                                    || ArchiverHeartbeat.read(cluster.state())
+                                            .filter(archiver ->
+                                                    archiver.running(app.clock().instant()))
+                                            .isEmpty());
+        }
+        var archived = archived(cluster, clusterId);
+        // An archive that is ahead of the cluster has the history from before a rollback.
+        var limit =
+                archived > cluster.observe(AppContext.PROBE_TIMEOUT).revision()
+                        ? 0
+                        : Math.min(archived, revision);
+        if (limit < revision) {
+            var problem =
+                    limit == 0
+                            ? "cannot compact: the archive has stored none of the cluster's history"
+                            : "compacting only to revision %d of %d: the archive is behind"
+                                    .formatted(limit, revision);
+            var remedy =
+                    "quorate backup archive status -c %s  # the daemon must be archiving\nor, to give up the unarchived history, apply a spec with backup.archive.enabled: false"
+                            .formatted(cluster.name());
+            if (limit == 0 && required) {
+                throw new OperatorException(
+                        Failure.REFUSED,
+                        ErrorCode.NOT_ARCHIVED,
+                        problem,
+                        "Nothing was changed.",
+                        remedy);
+            }
+            progress.note("warning: " + problem);
+            progress.note("next:  " + remedy.replace("\n", "\n       "));
+        }
+        return limit;
+    }
+
+    /// Reads both records, because the watermark omits a base snapshot and the heartbeat is not
+    /// durable.
+    private static long archived(Cluster cluster, String clusterId) throws IOException {
+        return Math.max(
+                ArchiveWatermark.read(cluster.state())
+                        .filter(mark -> mark.lineage().startsWith(clusterId))
+                        .map(ArchiveWatermark::revision)
+                        .orElse(0L),
+                ArchiverHeartbeat.read(cluster.state())
+                        .filter(beat -> beat.lineage().startsWith(clusterId))
+                        .map(ArchiverHeartbeat::archivedRevision)
+                        .orElse(0L));
+    }
+}

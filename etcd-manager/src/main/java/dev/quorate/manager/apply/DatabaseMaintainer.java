@@ -1,0 +1,86 @@
+package dev.quorate.manager.apply;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.etcd.AccessDenied;
+import dev.quorate.manager.etcd.Alarm;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.Etcd.Maintenance;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.ClusterSpec;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+
+/// Executes the steps of a defragmentation. They need only etcd's API, and no host or binaries.
+public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRunner {
+    /// etcd responds only when it has finished, which takes minutes for a large database on a slow
+    /// disk.
+    private static final Duration DEADLINE = Duration.ofMinutes(30);
+
+    /// @throws OperatorException if a request fails. It is not retried, because each attempt blocks
+    ///   the member.
+    @Override
+    public StepOutcome execute(PlanStep step, ClusterView seen, StepExecutor.LockCheck permission)
+            throws IOException, InterruptedException {
+        if (!(step instanceof PlanStep.DatabaseStep database)) {
+            return new MembershipChanger(etcd).change(spec.name(), step, seen, permission);
+        }
+        try {
+            send(database, seen, permission);
+            return new StepOutcome.Applied(Map.of());
+        } catch (EtcdException failed) {
+            var error = String.valueOf(failed.getMessage());
+            var unchanged = "Earlier steps were completed. No further step was started.";
+            if (failed.kind() == EtcdException.Kind.DENIED) {
+                throw spec.external().isPresent()
+                        ? AccessDenied.ofExternal(spec.name(), error, unchanged)
+                        : AccessDenied.of(spec.name(), error, unchanged);
+            }
+            throw new OperatorException(
+                    Failure.FAILED,
+                    ErrorCode.STEP_FAILED,
+                    "cannot %s: %s".formatted(step.summary(), error),
+                    unchanged,
+                    "quorate cluster status -c %s\nrun the same command again to resume"
+                            .formatted(spec.name()),
+                    failed);
+        }
+    }
+
+    private void send(
+            PlanStep.DatabaseStep step, ClusterView seen, StepExecutor.LockCheck permission)
+            throws EtcdException, IOException, InterruptedException {
+        switch (step) {
+            case PlanStep.Compact(var revision) -> {
+                // The first request compacts all members. Each further one waits until its member
+                // has freed the pages.
+                for (var voter : seen.voters()) {
+                    permission.check();
+                    etcd.maintain(voter.endpoint(), new Maintenance.Compact(revision), DEADLINE);
+                }
+            }
+            case PlanStep.Defragment(var id, var _) -> {
+                permission.check();
+                etcd.maintain(
+                        seen.member(id).orElseThrow().endpoint(),
+                        new Maintenance.Defragment(),
+                        DEADLINE);
+            }
+            case PlanStep.DisarmAlarm() -> {
+                for (var member : seen.alarms().getOrDefault(Alarm.NOSPACE, Set.of())) {
+                    permission.check();
+                    etcd.maintain(
+                            seen.leader().orElseThrow().endpoint(),
+                            new Maintenance.DisarmNoSpace(member),
+                            DEADLINE);
+                }
+            }
+        }
+    }
+}
