@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.daemon.DaemonLog;
 
 import picocli.CommandLine;
 import picocli.CommandLine.ExecutionException;
@@ -60,6 +61,7 @@ public final class Main {
     /// Must be called before any logger is created.
     public static void useSimpleLogger() {
         System.setProperty("slf4j.internal.verbosity", "WARN");
+        System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.PROXY_PARSER, "off");
         System.setProperty("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
     }
 

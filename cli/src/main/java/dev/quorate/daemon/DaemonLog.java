@@ -10,6 +10,9 @@ import org.slf4j.LoggerFactory;
 
 /// Sends the daemon's log to standard error, and limits libraries to warnings.
 public final class DaemonLog {
+    /// The AWS SDK's logger that quotes a proxy variable, with its password, if it cannot parse it.
+    public static final String PROXY_PARSER = "software.amazon.awssdk.utils.internal.proxy";
+
     private DaemonLog() {}
 
     /// Configures logging. Call it before any logger is created; a backend that is already active
@@ -33,6 +36,7 @@ public final class DaemonLog {
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(appender);
+        context.getLogger(PROXY_PARSER).setLevel(Level.OFF);
         context.getLogger("dev.quorate").setLevel(Level.INFO);
     }
 }

@@ -23,6 +23,7 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /// Tests that a restored cluster is as protected as its source, by following the suggested
@@ -162,8 +163,29 @@ class RecoveryProtectionIT {
 
         succeed(suggestion(succeed("restore plan -c dev --latest")) + " --yes");
 
+        assertThat(succeed("restore plan -c dev --latest").out())
+                .doesNotContain("Data loss  revisions");
         var next = backUp("dev");
         assertThat(succeed("backup list -c dev").out()).contains(old, next);
+    }
+
+    @Test
+    @Tag("full")
+    void otherDataUnderADestroyedNameLeavesItsBackupsAlone() {
+        succeed("cluster create dev --local 1");
+        backUp("dev");
+        succeed("cluster destroy dev --confirm dev");
+        succeed("cluster create staging --local 1");
+        backUp("staging");
+        var file = directory.resolve("staging.db");
+        succeed("restore run -c staging --latest --yes --to-file " + file);
+
+        for (var source : List.of("-c staging --latest", "--from-file " + file)) {
+            succeed("restore run %s --as dev --local 1 --yes".formatted(source));
+
+            assertThat(succeed("backup now -c dev").out()).doesNotContain("/store/dev/");
+            succeed("cluster destroy dev --confirm dev");
+        }
     }
 
     @Test

@@ -78,7 +78,10 @@ class InvalidCertificatesIT {
 
         var remedy = expectReported("the peer-ca certificate " + notYetValid);
 
-        assertThat(remedy).startsWith("timedatectl").contains("new CAs").doesNotContain("renew");
+        assertThat(remedy)
+                .startsWith("timedatectl")
+                .contains("rotate-ca start -c dev")
+                .doesNotContain("renew");
         quorate.succeed("member", "stop", "dev-1", "-c", "dev", "--dry-run");
     }
 

@@ -212,6 +212,8 @@ class S3EnvironmentIT {
                         11,
                         "cannot reach the proxy http://%s (from HTTPS_PROXY)".formatted(dead),
                         "Connection refused");
+        assertThat(list(KEYS + trust + "http_proxy=ops:hunter@" + dead).expect(0).err())
+                .doesNotContain("hunter");
         list(proxyAt + proxy.address()).expectRefusal(11, "(from HTTPS_PROXY) returned 407");
         list(proxyAt + "no host").expectRefusal(2, "HTTPS_PROXY is not the URL of an HTTP proxy");
         list(proxyAt + dead + " NO_PROXY=example.com,127.0.0.1").expect(0);

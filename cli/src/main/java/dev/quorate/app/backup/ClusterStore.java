@@ -37,7 +37,10 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
         var address = given.isPresent() ? given.get() : address(stateDirectory, cluster);
         LatestBackup.requireFolder(cluster.state(), address);
         var store =
-                address.equals(new StoreAddress.Directory(stateDirectory.store()))
+                address instanceof StoreAddress.Directory(var path)
+                                && (path.equals(stateDirectory.store())
+                                        || (given.isEmpty()
+                                                && stateDirectory.isAssignedStore(path)))
                         ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
                         : Stores.open(
                                 address,

@@ -17,6 +17,7 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.Restorer;
 import dev.quorate.restore.install.VersionCompatibility;
 
 import java.io.IOException;
@@ -112,18 +113,31 @@ record RestoredSpec(
         throw new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.STORE_OF_ANOTHER_CLUSTER,
-                "the new cluster could not take backups: %s/%s belongs to a cluster whose signing key is not in the state directory"
+                "the new cluster could not take backups: %s/%s has the backups of another cluster, or its signing key is not in the state directory"
                         .formatted(address, spec.name()),
                 "Nothing was changed.",
-                "choose another name with --as, or set another backup.store in the spec for -f");
+                "choose another name with --as, or set another backup.store in the spec for -f\n"
+                    + "to keep the name after losing the state directory, first recover it from the"
+                    + " escrow (docs/guide/encryption.md)");
     }
 
     private boolean belongsToAnotherCluster(StoreAddress address) throws IOException {
         if (address instanceof StoreAddress.Directory(var path)
                 && !Files.exists(path.resolve(cluster.name()))) {
+            var state = app.stateDirectory();
+            if (!Files.isDirectory(path)
+                    && !path.equals(state.store())
+                    && !state.isAssignedStore(path)) {
+                progress.note(
+                        "warning: backups of the new cluster will fail until the directory %s exists"
+                                .formatted(path));
+            }
             return false;
         }
-        var key = app.clusters().latestSigner(cluster.name()).orElseGet(SigningKey::create);
+        var key =
+                app.clusters()
+                        .inheritedSigner(cluster.name(), Restorer.origin(plan))
+                        .orElseGet(SigningKey::create);
         try (var store = Stores.open(address)) {
             BackupRepository.open(store, cluster.name()).requireOwner("", key.verifyingKey());
             return false;

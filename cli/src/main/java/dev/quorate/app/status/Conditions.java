@@ -9,7 +9,6 @@ import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.EndpointsHook;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -175,7 +174,12 @@ public final class Conditions {
                         ? inspectCommand(spec.name(), view, silent.getFirst())
                         : repair;
         // A linearizable read needs a quorum, even if too few members answered this machine.
-        var serving = view.answers().stream().anyMatch(Answered::linearizable);
+        // A member without quorum forgets its leader within an election timeout.
+        var serving =
+                view.answers().stream()
+                        .anyMatch(answer ->
+                                answer.linearizable()
+                                        || (onlySilent && answer.leader().isPresent()));
         var conditions = new ArrayList<Condition>();
         if (view.answers().isEmpty()) {
             conditions.add(

@@ -70,7 +70,12 @@ public final class BackupListCommand extends RepositoryCommand {
                         cluster.name(),
                         Integer.toString(cluster.backups()),
                         cluster.newest().map(Text::time).orElse("-")));
-        terminal().data(table, "No clusters found.");
+        terminal()
+                .data(
+                        table,
+                        "No clusters found. --store must be the folder that contains the clusters'"
+                                + " folders: for backups in s3://bucket/etcd/prod, use"
+                                + " s3://bucket/etcd.");
         if (!clusters.isEmpty()) {
             suggest("quorate backup list -c " + clusters.getFirst().name());
         }

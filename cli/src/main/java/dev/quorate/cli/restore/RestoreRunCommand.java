@@ -1,6 +1,9 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
 import dev.quorate.backup.inspect.ShellText;
@@ -19,6 +22,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
 
 /// Implements `quorate restore run`.
 @Command(
@@ -72,11 +77,29 @@ public final class RestoreRunCommand extends BaseCommand {
             }
             var result =
                     service.apply(plan, terminal.arguments(), change.timeout, caller(), terminal);
+            if (result.cluster()
+                    .filter(preview.plan().point().chain().base().manifest().cluster()::equals)
+                    .isPresent()) {
+                backUp(result.cluster().get(), terminal);
+            }
             terminal.print(
                     result,
                     output.format,
                     _ -> print(terminal, result, preview.plan().options().version()));
             return ExitCode.DONE;
+        }
+    }
+
+    /// Until a cluster that continues a repository has a backup, `--latest` means the end of its
+    /// predecessor.
+    private void backUp(String name, Terminal terminal) throws IOException, InterruptedException {
+        try (var scope = BackupScope.openForWriting(app(), name, Optional.empty())) {
+            var _ =
+                    new BackupService(app(), scope)
+                            .create(caller(), Duration.ofMinutes(1), terminal);
+        } catch (OperatorException failed) {
+            terminal.note("warning: the restored cluster has no backup yet: " + failed.problem());
+            terminal.next("quorate backup now -c " + name);
         }
     }
 

@@ -124,8 +124,7 @@ class RestoredSpecTest {
         claim(SigningKey.create());
 
         assertThatThrownBy(() -> local("prod", source(MANAGED), false))
-                .hasMessageContaining(
-                        "could not take backups: file://" + store + "/prod belongs to");
+                .hasMessageContaining("could not take backups: file://" + store + "/prod has the");
     }
 
     /// Anyone who can write to the store can sign a `cluster.json` with another key.

@@ -229,16 +229,14 @@ public final class ClusterRegistry {
     /// Registers a new cluster, or reopens one whose bootstrap was interrupted. If the earlier
     /// attempt took no step, the new spec replaces the old one.
     ///
-    /// @param origin the backup to restore; empty for a new cluster. A restored cluster takes over
-    ///   the signing key of an earlier cluster with its name, and so continues that repository.
+    /// @param origin the backup to restore; empty for a new cluster. See [#inheritedSigner].
     /// @param caDirectory existing CAs to use instead of new ones
     /// @throws OperatorException if the cluster was registered with different CAs, which clients
     ///   would not trust
     public Cluster prepare(ClusterSpec asked, String origin, Optional<Path> caDirectory)
             throws IOException {
         try (var _ = stateDirectory.lock()) {
-            var signer =
-                    origin.isEmpty() ? Optional.<SigningKey>empty() : latestSigner(asked.name());
+            var signer = inheritedSigner(asked.name(), origin);
             var spec = signer.isPresent() ? asked : withUnusedStore(asked);
             var known = stateDirectory.cluster(spec.name());
             if (known.isPresent()) {
@@ -273,8 +271,13 @@ public final class ClusterRegistry {
         }
     }
 
-    /// Returns the signing key of the newest cluster that has or had this name, if it is usable.
-    public Optional<SigningKey> latestSigner(String name) throws IOException {
+    /// Returns the signing key of the newest cluster that has or had this name, if the restore is
+    /// from that name's own backups. The new cluster then continues that repository. Any other
+    /// cluster would prune those backups by its own retention.
+    public Optional<SigningKey> inheritedSigner(String name, String origin) throws IOException {
+        if (!origin.startsWith(name + "/")) {
+            return Optional.empty();
+        }
         var latest = stateDirectory.cluster(name);
         try {
             // A command may have been killed between retiring one cluster and recording the next.

@@ -4,6 +4,7 @@ import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
@@ -100,9 +101,12 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
         var key = profile.property("aws_access_key_id");
         // A profile that has keys may be the source of its own role.
         if (role.isPresent() && key.isPresent() && !visited.isEmpty()) {
+            var secret = profile.property("aws_secret_access_key").orElse("");
+            var token = profile.property("aws_session_token");
             return StaticCredentialsProvider.create(
-                    AwsBasicCredentials.create(
-                            key.get(), profile.property("aws_secret_access_key").orElse("")));
+                    token.isPresent()
+                            ? AwsSessionCredentials.create(key.get(), secret, token.get())
+                            : AwsBasicCredentials.create(key.get(), secret));
         }
         if (role.isEmpty()) {
             return ProfileCredentialsProvider.create(name);

@@ -60,7 +60,11 @@ final class S3Failures {
     OperatorException of(SdkException e, S3Operation operation, String key) {
         var proxy = ofProxy(e, routes, server());
         if (proxy.isPresent()) {
-            return proxy.get();
+            return operation.writes()
+                            && e instanceof AwsServiceException response
+                            && response.statusCode() >= 500
+                    ? proxy.get().withUnchanged(PERHAPS_WRITTEN)
+                    : proxy.get();
         }
         return switch (e) {
             case AwsServiceException response -> fromResponse(response, operation, key);
@@ -114,8 +118,14 @@ final class S3Failures {
                                 case AwsServiceException response
                                         when code(response).isEmpty()
                                                 && header(response, "x-amz-request-id").isEmpty() ->
-                                        "%s returned %d for the request to %s"
-                                                .formatted(proxy, response.statusCode(), target);
+                                        "%s returned %d for the request to %s%s"
+                                                .formatted(
+                                                        proxy,
+                                                        response.statusCode(),
+                                                        target,
+                                                        response.statusCode() >= 500
+                                                                ? ", or passed on that response"
+                                                                : "");
                                 case SdkException _
                                         when e.getCause() instanceof ConnectException
                                                 || e.getCause() instanceof UnknownHostException
