@@ -108,10 +108,12 @@ class JobDispatcherTest {
         }
     }
 
-    /// The clock is an hour behind, so the retry is due immediately.
+    /// The clock is behind, so timers are due immediately. It gains a minute whenever it is read,
+    /// which ends the backoff.
     @Test
     void runsAJobAgainAfterAnError() throws Exception {
         var attempts = new CountDownLatch(2);
+        var behind = new AtomicLong(1200);
         Job snapshot =
                 _ -> {
                     attempts.countDown();
@@ -119,7 +121,9 @@ class JobDispatcherTest {
                 };
 
         try (var dispatcher =
-                dispatcher(snapshot, () -> Instant.now().minus(Duration.ofHours(1)))) {
+                dispatcher(
+                        snapshot,
+                        () -> Instant.now().minus(Duration.ofMinutes(behind.decrementAndGet())))) {
             dispatcher.add(cluster);
 
             attempts.await();
