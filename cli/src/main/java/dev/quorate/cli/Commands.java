@@ -74,12 +74,14 @@ import dev.quorate.cli.member.QuarantineListCommand;
 import dev.quorate.cli.member.QuarantinePurgeCommand;
 import dev.quorate.cli.restore.DrCommand;
 import dev.quorate.cli.restore.DrDrillCommand;
+import dev.quorate.cli.restore.DrRecoverQuorumCommand;
 import dev.quorate.cli.restore.DrRunbookCommand;
 import dev.quorate.cli.restore.DrStatusCommand;
 import dev.quorate.cli.restore.RestoreCommand;
 import dev.quorate.cli.restore.RestoreKeysCommand;
 import dev.quorate.cli.restore.RestorePlanCommand;
 import dev.quorate.cli.restore.RestoreRunCommand;
+import dev.quorate.cli.restore.RestoreUndoCommand;
 import dev.quorate.cli.schedule.ScheduleCommand;
 import dev.quorate.cli.schedule.ScheduleListCommand;
 import dev.quorate.cli.schedule.ScheduleNextCommand;
@@ -211,6 +213,7 @@ final class Commands {
                 RestoreCommand::new,
                 new Verb("plan", RestorePlanCommand::new),
                 new Verb("run", RestoreRunCommand::new),
+                new Verb("undo", RestoreUndoCommand::new),
                 new Verb("keys", RestoreKeysCommand::new));
     }
 
@@ -226,6 +229,7 @@ final class Commands {
         return new Noun(
                 "dr",
                 DrCommand::new,
+                new Verb("recover-quorum", DrRecoverQuorumCommand::new),
                 new Verb("drill", DrDrillCommand::new),
                 new Verb("status", DrStatusCommand::new),
                 new Verb("runbook", DrRunbookCommand::new));

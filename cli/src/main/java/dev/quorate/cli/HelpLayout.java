@@ -148,6 +148,8 @@ final class HelpLayout {
                     "backup schedule pause",
                     "backup schedule resume",
                     "backup schedule run",
+                    "restore undo",
+                    "dr recover-quorum",
                     "dr drill",
                     "certs renew",
                     "certs issue");

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -81,6 +82,13 @@ public record RelatedClusters(List<FileClusterState> clusters) {
         for (var cluster : clusters) {
             var served = Optional.<Long>empty();
             try {
+                highest =
+                        Math.max(
+                                highest,
+                                cluster.record()
+                                        .inPlace()
+                                        .map(ClusterRecord.InPlace::served)
+                                        .orElse(0L));
                 served = RestoreCheckpoint.read(cluster).map(RestoreCheckpoint::served);
             } catch (OperatorException corrupt) {
                 ahead += RevisionBump.REVISIONS;

@@ -176,7 +176,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
                 ClusterRegistry.placements(cluster.spec()));
     }
 
-    private static void cleanUp(RestoredData tool, ClusterSpec spec, List<Placement> placements)
+    static void cleanUp(RestoredData tool, ClusterSpec spec, List<Placement> placements)
             throws IOException, InterruptedException {
         for (var placement : placements) {
             tool.delete(

@@ -239,7 +239,7 @@ class RunbookIT {
 
         void loseQuorum() throws Exception {
             var lost = section("Quorum is lost");
-            assertThat(lost).hasSize(6);
+            assertThat(lost).hasSize(7);
             MemberProcess.under(members()).subList(0, 2).forEach(MemberProcess::kill);
             execute(lost.get(0));
             awaitHealthy();
@@ -248,8 +248,8 @@ class RunbookIT {
                 member.kill();
                 DurableFiles.deleteTree(member.dataDirectory().resolve("member"));
             }
-            lost.subList(1, 4).forEach(this::execute);
-            assertThat(execute(lost.get(4))).contains("ETCDCTL_ENDPOINTS");
+            lost.subList(1, 5).forEach(this::execute);
+            assertThat(execute(lost.get(5))).contains("ETCDCTL_ENDPOINTS");
             expectKey(fixture.quorate, "dev-new", "app/2");
             destroy(fixture.quorate, "dev-new");
         }

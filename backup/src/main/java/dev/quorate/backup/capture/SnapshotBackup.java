@@ -333,7 +333,11 @@ public final class SnapshotBackup {
                         record.incarnation(),
                         "%016x".formatted(membership.clusterId()),
                         LineageOrigin.parse(record.origin()),
-                        cluster.isExternal() ? now : record.createdAt()),
+                        cluster.isExternal()
+                                ? now
+                                : record.inPlace()
+                                        .map(ClusterRecord.InPlace::at)
+                                        .orElse(record.createdAt())),
                 signer);
         return untrusted;
     }

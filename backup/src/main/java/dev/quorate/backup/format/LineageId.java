@@ -45,6 +45,11 @@ public record LineageId(String text) implements Comparable<LineageId> {
         return text.startsWith(IMPORT_PREFIX);
     }
 
+    /// Returns whether this is the first lineage of an incarnation.
+    public boolean isOf(String incarnation) {
+        return equals(of(Long.parseUnsignedLong(clusterId(), 16), incarnation));
+    }
+
     public static boolean valid(String text) {
         return FORM.matcher(text).matches();
     }

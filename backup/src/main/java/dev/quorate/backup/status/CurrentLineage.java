@@ -27,7 +27,11 @@ public record CurrentLineage(int format, String lineage, Instant since, Optional
         if (before.filter(lineage.text()::equals).isPresent()) {
             return Optional.empty();
         }
-        var current = new CurrentLineage(FORMAT, lineage.text(), now, before);
+        // The operator has asked for the new lineage of an in-place restore.
+        var record = state.record();
+        var expected = record.inPlace().isPresent() && lineage.isOf(record.incarnation());
+        var current =
+                new CurrentLineage(FORMAT, lineage.text(), now, before.filter(_ -> !expected));
         if (current.change().isPresent()) {
             state.append(ClusterEvent.of(now, "lineage", current.change().get(), user));
         }

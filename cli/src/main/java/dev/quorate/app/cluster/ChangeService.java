@@ -22,6 +22,7 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.InPlaceRestorer;
 import dev.quorate.restore.Restorer;
 
 import java.io.IOException;
@@ -90,7 +91,10 @@ public record ChangeService(AppContext app) {
     private PlanPreview preview(Cluster cluster, Intent intent, ClusterSpec desired)
             throws IOException, InterruptedException {
         var notBootstrapped = IncompleteLifecycle.unfinishedBootstrap(cluster);
-        if (notBootstrapped.isPresent() && intent instanceof Intent.Reconcile) {
+        if (notBootstrapped.isPresent()
+                && (cluster.record().state() == State.RESTORING
+                        ? !(intent instanceof Intent.Destroy)
+                        : intent instanceof Intent.Reconcile)) {
             return new PlanPreview(List.of(), notBootstrapped.get());
         }
         var versionChange = versionChange(cluster, intent, desired);
@@ -220,6 +224,9 @@ public record ChangeService(AppContext app) {
         }
         if (destroying && cluster.record().state() == State.BOOTSTRAPPING) {
             Restorer.removePartialFiles(cluster, binaries);
+        }
+        if (destroying && cluster.record().state() == State.RESTORING) {
+            new InPlaceRestorer(cluster, binaries).removePartialFiles();
         }
     }
 

@@ -40,7 +40,15 @@ public record RestoreRequest(
             String name, int localMembers, Optional<Path> specFile, Optional<Path> caDirectory)
             implements Destination {}
 
+    /// An existing cluster.
+    ///
+    /// @param highestRevision the highest revision that its clients may have seen
+    public record InPlace(String name, int members, long highestRevision) implements Destination {}
+
     RevisionBump bump(long highestRevision) {
+        if (destination instanceof InPlace cluster) {
+            return RevisionBump.beyond(Math.max(highestRevision, cluster.highestRevision()));
+        }
         if (keepHistory) {
             return RevisionBump.historyKept();
         }

@@ -117,6 +117,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         return switch (request.destination()) {
             case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
             case ToFile(var file) -> planFile(request, sources, file);
+            case RestoreRequest.InPlace _ -> planSnapshot(request, sources);
             case NewCluster cluster -> {
                 OperationLock.awaitFree(app, cluster.name(), lockTimeout, progress);
                 yield planCluster(request, sources, cluster, progress);
@@ -124,18 +125,10 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         };
     }
 
-    private Plan planFile(RestoreRequest request, RestoreSources sources, Path file)
+    private Plan planSnapshot(RestoreRequest request, RestoreSources sources)
             throws IOException, InterruptedException {
         var plan = new RestorePlanner(app, request).plan(sources);
         scope.repository().requireDecryptable(plan.point().chain().base().manifest());
-        if (Files.exists(file)) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.FILE_EXISTS,
-                    file + " already exists",
-                    "Nothing was changed.",
-                    "choose another file name, or move the existing file");
-        }
         return new Plan(
                 describe(
                         request,
@@ -146,6 +139,20 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
                         Optional.empty()),
                 sources,
                 false);
+    }
+
+    private Plan planFile(RestoreRequest request, RestoreSources sources, Path file)
+            throws IOException, InterruptedException {
+        var plan = planSnapshot(request, sources);
+        if (Files.exists(file)) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.FILE_EXISTS,
+                    file + " already exists",
+                    "Nothing was changed.",
+                    "choose another file name, or move the existing file");
+        }
+        return plan;
     }
 
     private Plan planCluster(
@@ -189,9 +196,11 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         var source = sources.spec();
         // Without a destination, the estimate is for a replacement of the same size.
         int members =
-                (request.destination() instanceof Undecided ? source : spec)
-                        .map(ClusterSpec::members)
-                        .orElse(0);
+                request.destination() instanceof RestoreRequest.InPlace cluster
+                        ? cluster.members()
+                        : (request.destination() instanceof Undecided ? source : spec)
+                                .map(ClusterSpec::members)
+                                .orElse(0);
         var estimate =
                 RestoreRates.read(scope.stateDirectory().root())
                         .estimate(plan.point().chain(), scope.address().toString(), members);
@@ -207,7 +216,8 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             Plan plan, String command, Duration timeout, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         return switch (plan.preview().request().destination()) {
-            case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
+            case Undecided _, RestoreRequest.InPlace _ ->
+                    throw new IllegalArgumentException("a restore needs a new cluster or a file");
             case ToFile(var file) -> restoreFile(plan, file, progress);
             case NewCluster cluster ->
                     restoreCluster(plan, cluster, command, timeout, caller, progress);

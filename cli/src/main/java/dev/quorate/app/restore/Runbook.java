@@ -264,8 +264,16 @@ final class Runbook {
         shell(commands.cluster("member start") + " --yes");
         text(
                 "",
-                "Otherwise, restore the latest point into a new cluster. The plan shows the restore"
-                        + " point, the data loss and the expected duration.",
+                "Otherwise, rebuild the cluster in place, so that clients keep their endpoints and"
+                    + " certificates. This command compares the surviving members with the backups,"
+                    + " and shows the revision that each would recover. To recover, run it again"
+                    + " without `--dry-run`:",
+                "");
+        shell(commands.withIdentity("dr recover-quorum") + " --dry-run");
+        text(
+                "",
+                "If no host is usable, restore the latest point into a new cluster. The plan shows"
+                        + " the restore point, the data loss and the expected duration.",
                 "");
         if (commands.onServers()) {
             successorSpec();

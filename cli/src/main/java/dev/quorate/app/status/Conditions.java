@@ -9,6 +9,7 @@ import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.EndpointsHook;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -94,6 +95,18 @@ public final class Conditions {
                                 .withRemedy("quorate host check -c " + spec.name()));
             }
         }
+        var superseded =
+                view.hosts().stream().filter(HostView::superseded).map(HostView::name).toList();
+        if (!superseded.isEmpty() && state.record().state() == State.ACTIVE) {
+            conditions.add(
+                    Condition.of(
+                                    Type.LIFECYCLE_INCOMPLETE,
+                                    "members from before the restore may serve old data on: "
+                                            + String.join(", ", superseded))
+                            .withRemedy(
+                                    "quorate cluster apply -c %s  # stops them and quarantines their data"
+                                            .formatted(spec.name())));
+        }
         conditions.addAll(recovery.conditions());
         certificates.stream()
                 .min(Comparator.comparing(Usable::notAfter))
@@ -138,11 +151,11 @@ public final class Conditions {
     /// Returns the condition of a cluster that is half created or half destroyed.
     public static Optional<Condition> lifecycle(State state) {
         var message =
-                state == State.BOOTSTRAPPING
-                        ? "cluster creation or restore has not finished"
-                        : "cluster destruction has not finished";
+                state == State.DESTROYING
+                        ? "cluster destruction has not finished"
+                        : "cluster creation or restore has not finished";
         return Optional.of(Condition.of(Type.LIFECYCLE_INCOMPLETE, message))
-                .filter(_ -> state == State.BOOTSTRAPPING || state == State.DESTROYING);
+                .filter(_ -> state != State.ACTIVE && state != State.DESTROYED);
     }
 
     /// Returns the condition for a failed probe of the backup store.

@@ -3,6 +3,7 @@ package dev.quorate.app.status;
 import dev.quorate.ErrorCode;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -23,6 +24,9 @@ public final class IncompleteLifecycle {
     /// Detects an unfinished creation or restore. The members have no data yet, or only unverified
     /// data.
     public static Optional<Refuse> unfinishedBootstrap(Cluster cluster) throws IOException {
+        if (cluster.record().state() == State.RESTORING) {
+            return Optional.of(ClusterContext.unfinishedRestore(cluster.record()));
+        }
         return cluster.record().state() == State.BOOTSTRAPPING
                 ? Optional.of(
                         new Refuse(

@@ -16,8 +16,8 @@ public final class OverrideOptions {
             paramLabel = "CHECK",
             description =
                     "Override a safety check. For stop and restart, quorum-margin allows the"
-                            + " cluster to lose quorum. For destroy, unreachable-hosts leaves lost"
-                            + " hosts as they are.")
+                            + " cluster to lose quorum. For destroy and in-place restores,"
+                            + " unreachable-hosts leaves lost hosts as they are.")
     private @Nullable String check;
 
     @Option(

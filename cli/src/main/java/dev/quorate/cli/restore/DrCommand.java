@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 /// Groups the disaster recovery commands.
 @Command(
         name = "dr",
-        description = "Run restore drills and generate disaster recovery runbooks",
+        description = "Recover from quorum loss, run restore drills and generate runbooks",
         footerHeading = "%nExample:%n",
         footer = "  quorate dr drill -c prod",
         mixinStandardHelpOptions = true)

@@ -103,7 +103,8 @@ final class RestoreOptions {
         if (as == null ? toFile == null && destinationRequired : toFile != null) {
             throw new ParameterException(
                     commandLine,
-                    "specify one destination: --as NAME (--local N | -f FILE) or --to-file FILE");
+                    "specify one destination: --in-place, --as NAME (--local N | -f FILE) or"
+                            + " --to-file FILE");
         }
         if (as != null && (local == null) == (file == null)) {
             throw new ParameterException(commandLine, "--as requires either --local N or -f FILE");
@@ -119,9 +120,6 @@ final class RestoreOptions {
         var etcdVersion =
                 Optional.ofNullable(version)
                         .map(text -> EtcdVersionOption.parse(text, commandLine));
-        if (deletedBefore != null && !target.beforeDelete()) {
-            throw new ParameterException(commandLine, "--deleted-before requires --before-delete");
-        }
         var destination = destination(commandLine);
         if (target.fromFile != null
                 && Stream.of("--cluster", "--store", "--identity", "--trust")
@@ -131,11 +129,18 @@ final class RestoreOptions {
                     "--from-file cannot be used with -c, --store, --identity or --trust, which"
                             + " select a cluster's backups");
         }
-        var point =
-                target.fromFile != null
-                        ? new RestoreTarget.File(target.fromFile.toAbsolutePath().normalize())
-                        : target.target(Optional.ofNullable(deletedBefore), now, commandLine);
-        return new RestoreRequest(point, destination, etcdVersion, noBump, keepHistory);
+        return new RestoreRequest(
+                target(now, commandLine), destination, etcdVersion, noBump, keepHistory);
+    }
+
+    /// Validates and returns the target.
+    RestoreTarget target(Instant now, CommandLine commandLine) {
+        if (deletedBefore != null && !target.beforeDelete()) {
+            throw new ParameterException(commandLine, "--deleted-before requires --before-delete");
+        }
+        return target.fromFile != null
+                ? new RestoreTarget.File(target.fromFile.toAbsolutePath().normalize())
+                : target.target(Optional.ofNullable(deletedBefore), now, commandLine);
     }
 
     /// Adds a file to the targets that every kind of restore accepts.

@@ -10,8 +10,6 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
@@ -20,45 +18,88 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Implements `quorate restore run`.
 @Command(
         name = "run",
         description = {
-            "Restore into a new cluster or a snapshot file",
-            "The source cluster is not changed and does not need to be running. A new cluster is"
-                    + " verified against the backup. If the restore is interrupted, run the same"
-                    + " command again to resume."
+            "Restore in place, into a new cluster or into a snapshot file",
+            "The source cluster does not need to be running, and only --in-place changes it. A"
+                + " restored cluster is verified against the backup. If the restore is interrupted,"
+                + " run the same command again to resume."
         },
         footer = {
             "  quorate restore run -c prod --latest --as prod-new -f prod-new.yaml",
-            "  quorate restore run --from-file snapshot.db --as scratch --local 1",
-            "  quorate restore run -c prod --store s3://etcd-backups --to-time now-1h --to-file"
-                    + " prod.db"
+            "  quorate restore run -c prod --to-time now-15m --in-place --confirm prod",
+            "  quorate restore run --from-file snapshot.db --to-file restored.db"
         })
 public final class RestoreRunCommand extends BaseCommand {
     @Mixin private RestoreOptions restore;
-    @Mixin private ClusterOption option;
-    @Mixin private StoreOptions store;
-    @Mixin private IdentityOption identity;
+
+    @Option(
+            names = "--in-place",
+            description =
+                    "Replace the data of the cluster itself. It keeps its name, endpoints, CAs and"
+                            + " backup repository.")
+    private boolean inPlace;
+
     @Mixin private TrustOption trust;
-    @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
+    @Mixin private InPlaceFlow flow;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        var commandLine = spec.commandLine();
+        var others =
+                inPlace
+                        ? Stream.of(
+                                "--as",
+                                "--local",
+                                "--file",
+                                "--to-file",
+                                "--etcd-version",
+                                "--no-bump",
+                                "--keep-history",
+                                "--ca")
+                        : Stream.of("--confirm", "--override", "--reason");
+        others.filter(commandLine.getParseResult()::hasMatchedOption)
+                .findFirst()
+                .ifPresent(name -> {
+                    throw usageError(
+                            name
+                                    + (inPlace
+                                            ? " cannot be used with --in-place"
+                                            : " requires --in-place"));
+                });
+        return inPlace ? restoreInPlace() : restoreElsewhere(flow.store, flow.change, flow.output);
+    }
+
+    private int restoreInPlace() throws IOException, InterruptedException {
+        var target = restore.target(app().clock().instant(), spec.commandLine());
+        var terminal = terminal();
+        try (var cluster = app().openManaged(flow.option.required());
+                var service =
+                        flow.service(
+                                app(), cluster, trust, caller(), terminal, spec.commandLine())) {
+            return flow.execute(service, service.planRestore(target), terminal);
+        }
+    }
+
+    private int restoreElsewhere(StoreOptions store, ChangeOptions change, OutputOptions output)
+            throws IOException, InterruptedException {
         var request = restore.request(app().clock().instant(), true, spec.commandLine());
         var terminal = terminal();
         try (var source =
                 restore.open(
                         app(),
-                        option,
+                        flow.option,
                         store.address(spec.commandLine()),
-                        identity,
+                        flow.identity,
                         trust,
                         terminal)) {
             var service = source.service();

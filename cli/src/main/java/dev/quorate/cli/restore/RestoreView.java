@@ -157,6 +157,9 @@ final class RestoreView {
     private static String destination(RestorePreview.Reachable preview) {
         return switch (preview.request().destination()) {
             case RestoreRequest.Undecided _ -> "new cluster or snapshot file";
+            case RestoreRequest.InPlace cluster ->
+                    "cluster %s in place, with the same CAs and a new cluster ID"
+                            .formatted(cluster.name());
             case RestoreRequest.ToFile(var file) -> "snapshot file " + file;
             case RestoreRequest.NewCluster cluster ->
                     "new cluster %s with %s and a new cluster ID"

@@ -22,6 +22,7 @@ import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
@@ -43,7 +44,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /// Opens and runs operations on one cluster. All external dependencies are interfaces, so the same
 /// code runs against real machines and in the simulation.
@@ -81,7 +81,8 @@ public record ClusterContext(
     }
 
     ExpectedOwner owner() throws IOException {
-        return new ExpectedOwner(subject.managerUid(), state.record().uid());
+        var record = state.record();
+        return new ExpectedOwner(subject.managerUid(), record.uid(), record.superseded());
     }
 
     /// @param retry false for a loop; see [Probes]
@@ -99,14 +100,23 @@ public record ClusterContext(
     /// none.
     public Optional<Long> recordedClusterId() {
         try {
-            return state.journal().operations().stream()
-                    .flatMap(operation -> operation.entries().stream())
-                    .flatMap(entry -> entry.step().stream())
-                    .flatMap(step ->
-                            step instanceof PlanStep.RecordMemberId recorded
-                                    ? Stream.of(recorded.clusterId())
-                                    : Stream.empty())
-                    .reduce((_, later) -> later);
+            var recorded = Optional.<Long>empty();
+            var restored = "";
+            for (var operation : state.journal().operations()) {
+                // An in-place restore gives the cluster a new ID.
+                if (operation.planned()
+                        && operation.intent() instanceof Intent.Restore(var incarnation, var _)
+                        && !incarnation.equals(restored)) {
+                    restored = incarnation;
+                    recorded = Optional.empty();
+                }
+                for (var entry : operation.entries()) {
+                    if (entry.step().orElse(null) instanceof PlanStep.RecordMemberId step) {
+                        recorded = Optional.of(step.clusterId());
+                    }
+                }
+            }
+            return recorded;
         } catch (IOException | OperatorException unreadable) {
             return Optional.empty();
         }
@@ -333,6 +343,18 @@ public record ClusterContext(
     ///
     /// @throws OperatorException if another operation must be completed first
     public void requireNoBlockingOperation(Intent asked) throws IOException {
+        if (state.record().state() == State.RESTORING) {
+            if (asked instanceof Intent.Restore || asked instanceof Intent.Destroy) {
+                return;
+            }
+            var refuse = unfinishedRestore(state.record());
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    refuse.code(),
+                    refuse.problem(),
+                    "Nothing was changed.",
+                    refuse.remedy());
+        }
         var unfinished =
                 state.journal().open().filter(operation -> !operation.intent().equals(asked));
         if (unfinished.isPresent()) {
@@ -356,6 +378,16 @@ public record ClusterContext(
         requireNoBlockingOperation(request.intent());
         journal.resume(unfinished.get(), lock.epoch(), request.user())
                 .close("superseded by: " + request.command(), clock.instant());
+    }
+
+    /// Explains an in-place restore that has begun. Only another restore or a destroy can follow
+    /// it.
+    public static Decision.Refuse unfinishedRestore(ClusterRecord record) {
+        return new Decision.Refuse(
+                ErrorCode.UNFINISHED,
+                "the in-place restore of cluster \"%s\" has not finished".formatted(record.name()),
+                "quorate %s  # resume it\nquorate restore undo -c %s  # or return to the state before it"
+                        .formatted(record.inPlace().orElseThrow().command(), record.name()));
     }
 
     private OperatorException unfinished(Operation operation) throws IOException {

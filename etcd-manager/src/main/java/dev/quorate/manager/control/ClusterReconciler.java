@@ -138,6 +138,7 @@ public final class ClusterReconciler implements ClusterMonitor {
             events.waiting(
                     switch (state) {
                         case BOOTSTRAPPING -> "the cluster has not finished bootstrapping";
+                        case RESTORING -> "an in-place restore has not finished";
                         case DESTROYING -> "the cluster is being destroyed";
                         case DESTROYED -> "the cluster has been destroyed";
                         case ACTIVE -> throw new IllegalStateException("active");

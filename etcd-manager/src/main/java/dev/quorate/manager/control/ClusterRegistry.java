@@ -102,6 +102,7 @@ public final class ClusterRegistry {
     private static boolean isUnverifiedRestore(FileClusterState cluster) throws IOException {
         var record = cluster.record();
         return record.origin().startsWith(cluster.name() + "/")
+                && record.inPlace().isEmpty()
                 && (record.state() == State.BOOTSTRAPPING
                         || cluster.restoreAbandoned()
                         || (record.state() != State.ACTIVE
@@ -386,7 +387,7 @@ public final class ClusterRegistry {
         var known = stateDirectory.cluster(name);
         if (known.isPresent()) {
             var state = known.get().record().state();
-            if (state == State.ACTIVE || state == State.DESTROYING) {
+            if (state != State.BOOTSTRAPPING && state != State.DESTROYED) {
                 throw exists(name);
             }
         }
@@ -461,7 +462,7 @@ public final class ClusterRegistry {
 
     /// Generates a random cluster token. etcd derives the cluster and member IDs from it, so
     /// members of an earlier incarnation cannot join.
-    private String incarnation(String name) {
+    public String incarnation(String name) {
         var random = new byte[8];
         ids.nextBytes(random);
         return name + "-" + HexFormat.of().formatHex(random);

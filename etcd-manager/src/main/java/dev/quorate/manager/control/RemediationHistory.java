@@ -59,6 +59,14 @@ final class RemediationHistory {
 
     /// @param entries the entries of one operation, in order
     void add(Intent intent, List<JournalEntry> entries) {
+        if (intent instanceof Intent.Restore) {
+            // The failures of the members before a restore must not limit the repair of the new
+            // ones.
+            restarts.clear();
+            stopped.clear();
+            replacements.clear();
+            additions.clear();
+        }
         for (var entry : entries) {
             applied = entry.members().or(() -> applied);
             if (intent.setsVoterCount() && !entry.voters().isEmpty()) {

@@ -3,7 +3,9 @@ package dev.quorate.manager.host;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /// The hosts of one cluster: the operations that plan steps use, and those of other commands.
 public interface Hosts extends Host, AutoCloseable {
@@ -31,6 +33,20 @@ public interface Hosts extends Host, AutoCloseable {
     /// @throws dev.quorate.OperatorException if there is no such directory, or etcd is running on
     ///   it
     void purgeQuarantined(HostSpec host, String name) throws IOException;
+
+    /// Copies the member's data to this machine. A running member's copy may be inconsistent unless
+    /// it is idle.
+    ///
+    /// @param quarantined the name of the quarantine directory to copy from instead
+    /// @param target becomes the copy of `member`; only its parent exists
+    void copyData(HostSpec host, Optional<String> quarantined, Path target) throws IOException;
+
+    /// Transfers restored data while the old member still runs, so that a later [#installData] with
+    /// the same path only renames it.
+    default void stageData(HostSpec host, Path preparedMember) throws IOException {}
+
+    /// Deletes the data that [#stageData] has transferred, if it was not installed.
+    default void discardStaged(HostSpec host) throws IOException {}
 
     /// Releases the connections. Members keep running.
     @Override

@@ -90,6 +90,22 @@ public record RoutedHosts(Hosts local, Hosts servers) implements Hosts {
     }
 
     @Override
+    public void copyData(HostSpec host, Optional<String> quarantined, Path target)
+            throws IOException {
+        of(host).copyData(host, quarantined, target);
+    }
+
+    @Override
+    public void stageData(HostSpec host, Path preparedMember) throws IOException {
+        of(host).stageData(host, preparedMember);
+    }
+
+    @Override
+    public void discardStaged(HostSpec host) throws IOException {
+        of(host).discardStaged(host);
+    }
+
+    @Override
     public void close() {
         local.close();
         servers.close();

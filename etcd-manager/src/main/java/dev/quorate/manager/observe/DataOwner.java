@@ -23,6 +23,17 @@ public record DataOwner(
         return new DataOwner(false, owner, "", "", Optional.empty(), Stage.JOINED);
     }
 
+    /// Returns this owner as it appears after an in-place restore.
+    public DataOwner asSuperseded() {
+        return new DataOwner(
+                false,
+                "member %s from before the restore".formatted(member),
+                incarnation,
+                member,
+                id,
+                Stage.SUPERSEDED);
+    }
+
     DataOwner as(MemberId another) {
         return new DataOwner(ours, owner, incarnation, member, Optional.of(another), Stage.STARTED);
     }
@@ -46,6 +57,8 @@ public record DataOwner(
         JOINED,
         /// The data next to the record belongs to another member. This member's data may be
         /// elsewhere.
-        MISPLACED
+        MISPLACED,
+        /// An in-place restore has replaced this member. It no longer counts as ours.
+        SUPERSEDED
     }
 }

@@ -154,6 +154,29 @@ public record HostView(
         return running() && data != Data.PRESENT;
     }
 
+    /// Returns whether the host has a member that an in-place restore has replaced.
+    public boolean superseded() {
+        return identity.filter(owner -> owner.stage() == DataOwner.Stage.SUPERSEDED).isPresent();
+    }
+
+    /// Returns whether the host has a current or a superseded member of this cluster.
+    public boolean owned() {
+        return superseded() || identity.filter(DataOwner::ours).isPresent();
+    }
+
+    /// Returns the host as it appears once an in-place restore has begun.
+    public HostView afterRestoreBegins() {
+        return new HostView(
+                spec,
+                reachable,
+                identity.map(owner -> owner.ours() ? owner.asSuperseded() : owner),
+                runningSince,
+                data,
+                exitCause,
+                new ProbeResult.NoResponse("superseded"),
+                diagnostics);
+    }
+
     public String name() {
         return spec.name();
     }

@@ -127,7 +127,7 @@ public record MemberView(
                                     case PERMITTED, PLACED -> false;
                                     case STARTED -> !at.running();
                                     case JOINED -> true;
-                                    case MISPLACED -> false;
+                                    case MISPLACED, SUPERSEDED -> false;
                                 })
                         .orElse(true);
         return none && expected;

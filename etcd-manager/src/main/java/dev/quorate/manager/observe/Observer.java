@@ -81,6 +81,9 @@ public final class Observer {
     /// for the member of a host whose disk hangs.
     private volatile Optional<Long> clusterId = Optional.empty();
 
+    /// The superseded incarnations when [#clusterId] was found. A restore changes both.
+    private volatile List<String> superseded = List.of();
+
     private final Supplier<Optional<Long>> recordedClusterId;
     private final ServerInspections inspections = new ServerInspections();
 
@@ -144,6 +147,10 @@ public final class Observer {
     public ClusterView observe(
             ClusterSpec spec, ExpectedOwner owner, Duration deadline, Purpose purpose)
             throws InterruptedException {
+        if (!superseded.equals(owner.superseded())) {
+            superseded = owner.superseded();
+            clusterId = Optional.empty();
+        }
         var seen = fanOut.map(spec.hosts(), host -> observeHost(host, owner, deadline, purpose));
         if (Thread.interrupted()) {
             throw new InterruptedException();
@@ -340,6 +347,16 @@ public final class Observer {
                                 Data.UNREADABLE,
                                 Optional.empty(),
                                 probeUninspected(host, probe)));
+            }
+            if (facts.get().identity().filter(owner::supersedes).isPresent()) {
+                // Such members may have a quorum of their own, which must not pass for the
+                // cluster's.
+                return new Inspection(
+                        view(
+                                host,
+                                owner,
+                                facts.get(),
+                                new NoResponse("the member is from before the restore")));
             }
             var expected = facts.get().identity().flatMap(IdentityRecord::clusterId);
             facts.get()
@@ -549,7 +566,11 @@ public final class Observer {
     private static Optional<DataOwner> identity(ExpectedOwner owner, MemberRecord record) {
         return switch (record) {
             case MemberRecord.Absent _ -> Optional.empty();
-            case MemberRecord.Present(var found) -> Optional.of(identity(owner, found));
+            case MemberRecord.Present(var found) ->
+                    Optional.of(
+                            owner.supersedes(found)
+                                    ? identity(owner, found).asSuperseded()
+                                    : identity(owner, found));
             case MemberRecord.Corrupt(var problem) ->
                     Optional.of(DataOwner.foreign("an unreadable identity record: " + problem));
             case MemberRecord.Newer(var format) ->

@@ -54,6 +54,10 @@ final class BootstrapPlanner {
     }
 
     private Decision decide() {
+        var fence = new Fencing(context).next();
+        if (fence.isPresent()) {
+            return fence.get();
+        }
         for (var placement : placements) {
             var obstacle = obstacle(placement);
             if (obstacle.isPresent()) {

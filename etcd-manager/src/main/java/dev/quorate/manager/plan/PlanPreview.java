@@ -80,6 +80,19 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                 now);
     }
 
+    /// Previews an in-place restore, which supersedes all current members.
+    public static PlanPreview ofInPlace(
+            ClusterSpec spec, ClusterView view, Intent.Restore restore) {
+        var hosts = view.hosts().stream().map(HostView::afterRestoreBegins).toList();
+        var open = new OpenOperation("preview", restore, view.at(), view.at(), Map.of());
+        return of(
+                spec,
+                new ClusterView(view.at(), Optional.empty(), hosts),
+                new ClusterHistory(
+                        Optional.of(open), List.of(), Map.of(), 0, restore.incarnation()),
+                view.at());
+    }
+
     /// Summarizes a step without showing the placeholder for an ID that etcd has not assigned yet.
     public static String summary(PlanStep step) {
         return step instanceof PlanStep.RecordMemberId recordId

@@ -71,7 +71,9 @@ record QuorumLossDiagnosis(PlanContext context) {
                                         .allMatch(host -> host.reachable() || host.spec().local())
                                 ? "quorate cluster status -c %1$s\n"
                                         + "quorate member logs MEMBER -c %1$s"
-                                : "quorate host check -c %s")
+                                : "quorate host check -c %1$s\n"
+                                        + "quorate dr recover-quorum -c %1$s  # if the hosts are"
+                                        + " lost")
                         .formatted(name));
     }
 
@@ -111,7 +113,9 @@ record QuorumLossDiagnosis(PlanContext context) {
                                                 .formatted(String.join(", ", gone)),
                                 others),
                 "recover the hosts of the missing members with their data\n"
+                        + "quorate dr recover-quorum -c %s  # if they cannot be recovered\n"
+                                .formatted(spec.name())
                         + RestoreSuggestion.latest(spec)
-                        + "  # if they cannot be recovered");
+                        + "  # or restore into a new cluster");
     }
 }

@@ -46,7 +46,9 @@ record ReconcilePlanner(PlanContext context) {
                 quorum
                         ? Optional.<Decision>empty()
                         : Optional.of(new QuorumLossDiagnosis(context).diagnose());
-        return startIntact(missing.filter(Wait.class::isInstance).isPresent())
+        return new Fencing(context)
+                .next()
+                .or(() -> startIntact(missing.filter(Wait.class::isInstance).isPresent()))
                 .or(() -> missing)
                 .or(this::recordIds)
                 .or(this::clearLeftovers)

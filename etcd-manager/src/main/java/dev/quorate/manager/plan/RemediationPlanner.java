@@ -40,7 +40,7 @@ record RemediationPlanner(PlanContext context, int specMembers) {
             return PlanResult.clearingOthers(paused(pause.get()));
         }
         var restarts = new RestartPolicy(context);
-        var start = restarts.next();
+        var start = restarts.next().or(new Fencing(context)::next);
         if (start.isPresent()) {
             return PlanResult.only(start.get());
         }

@@ -1,6 +1,5 @@
 package dev.quorate.manager.plan;
 
-import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.plan.model.Decision;
@@ -28,7 +27,7 @@ record TeardownPlanner(PlanContext context) {
                                 + "\nquorate cluster destroy %s --override unreachable-hosts --reason lost  # only if the host is lost"
                                         .formatted(context.spec().name()));
             }
-            if (host.running() && owned(host)) {
+            if (host.running() && host.owned()) {
                 return context.guard()
                         .allow(
                                 new StopMember(host.name(), PlanContext.memberOf(host)),
@@ -36,7 +35,7 @@ record TeardownPlanner(PlanContext context) {
             }
         }
         for (var host : context.view().hosts()) {
-            if (owned(host)) {
+            if (host.owned()) {
                 return context.guard()
                         .allow(
                                 new QuarantineData(
@@ -57,9 +56,5 @@ record TeardownPlanner(PlanContext context) {
                         + (skipped.isEmpty()
                                 ? ""
                                 : ", except on unreachable hosts: " + String.join(", ", skipped)));
-    }
-
-    private static boolean owned(HostView host) {
-        return host.identity().map(DataOwner::ours).orElse(false);
     }
 }

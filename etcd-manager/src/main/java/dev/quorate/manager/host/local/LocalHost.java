@@ -230,6 +230,14 @@ public final class LocalHost implements Hosts {
     }
 
     @Override
+    public void copyData(HostSpec host, Optional<String> quarantined, Path target)
+            throws IOException {
+        FileTree.copyDurably(
+                host.localDataDir().resolve(quarantined.orElse("")).resolve("member").toRealPath(),
+                target);
+    }
+
+    @Override
     public void rotateLog(HostSpec host) throws IOException {
         new MemberLog(MemberPaths.of(host)).rotate();
     }

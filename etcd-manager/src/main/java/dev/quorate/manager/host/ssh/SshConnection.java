@@ -12,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -153,10 +154,23 @@ public final class SshConnection {
     public Result run(String script, List<String> arguments, Payload payload, Duration deadline)
             throws IOException, InterruptedException {
 
+        return run(script, arguments, payload, deadline, Optional.empty());
+    }
+
+    /// @param outputFile receives standard output instead of the result; see [#scriptOutputOffset]
+    Result run(
+            String script,
+            List<String> arguments,
+            Payload payload,
+            Duration deadline,
+            Optional<Path> outputFile)
+            throws IOException, InterruptedException {
         var begun = System.nanoTime();
         Process process;
         try {
-            process = new ProcessBuilder(command()).start();
+            var builder = new ProcessBuilder(command());
+            outputFile.ifPresent(file -> builder.redirectOutput(file.toFile()));
+            process = builder.start();
         } catch (IOException missing) {
             throw failures.noClient(missing);
         }
@@ -176,7 +190,10 @@ public final class SshConnection {
                 drain(process.getErrorStream(), err);
             } while (!ended && System.nanoTime() - begun < deadline.toNanos());
             var log = err.toString(UTF_8);
-            var output = afterStart(out.toString(UTF_8));
+            var output =
+                    outputFile.isPresent()
+                            ? afterStart(log).map(_ -> "")
+                            : afterStart(out.toString(UTF_8));
             if (output.isEmpty()) {
                 throw ended ? failures.notStarted(log) : failures.notStartedInTime(log);
             }
@@ -261,6 +278,14 @@ public final class SshConnection {
     private static void drain(InputStream from, ByteArrayOutputStream to) throws IOException {
         var bytes = from.readNBytes(from.available());
         to.write(bytes, 0, Math.min(bytes.length, OUTPUT_BYTES_MAX - to.size()));
+    }
+
+    /// Returns where the script's output begins in a file, after any output of the login shell.
+    static int scriptOutputOffset(Path outputFile) throws IOException {
+        try (var in = Files.newInputStream(outputFile)) {
+            var head = new String(in.readNBytes(1 << 20), StandardCharsets.ISO_8859_1);
+            return head.indexOf(STARTED + "\n") + STARTED.length() + 1;
+        }
     }
 
     private static Optional<String> afterStart(String output) {

@@ -58,6 +58,9 @@ public final class SshHost implements Hosts {
     /// hangs.
     private static final Duration BACKGROUND_MAX = Duration.ofMinutes(10);
 
+    /// Enough for the largest database on a slow link. SSH detects a dead link much earlier.
+    private static final Duration COPY_MAX = Duration.ofHours(6);
+
     private final Owner owner;
     private final ServerLayout layout;
     private final Outages outages;
@@ -261,11 +264,49 @@ public final class SshHost implements Hosts {
 
     @Override
     public void installData(HostSpec host, Path preparedMember) throws IOException {
-        // As on the local host, a missing source means that an earlier call has moved it.
-        if (Files.exists(preparedMember) || inspect(host).data() != HostFacts.Data.PRESENT) {
-            var files = Upload.of(preparedMember, "member");
-            upload(host, "install restored data", files, "install_data", files.checksums());
-            DurableFiles.deleteTree(preparedMember);
+        // A missing source means that it is staged, or that an earlier call has moved it.
+        if (Files.exists(preparedMember)) {
+            move(host, preparedMember, "install restored data", "install_data");
+        } else if (inspect(host).data() != HostFacts.Data.PRESENT) {
+            change(host, "install restored data", "install_staged");
+        }
+    }
+
+    @Override
+    public void stageData(HostSpec host, Path preparedMember) throws IOException {
+        move(host, preparedMember, "upload restored data", "stage_data");
+    }
+
+    private void move(HostSpec host, Path preparedMember, String action, String function)
+            throws IOException {
+        var files = Upload.of(preparedMember, "member");
+        upload(host, action, files, function, files.checksums());
+        DurableFiles.deleteTree(preparedMember);
+    }
+
+    @Override
+    public void discardStaged(HostSpec host) throws IOException {
+        change(host, "delete unused restored data", "discard_staged");
+    }
+
+    @Override
+    public void copyData(HostSpec host, Optional<String> quarantined, Path target)
+            throws IOException {
+        var archive = target.resolveSibling(target.getFileName() + ".tar.gz");
+        try {
+            var result =
+                    run(
+                            host,
+                            READ,
+                            "-",
+                            List.of("copy_data", quarantined.orElse(".") + "/member"),
+                            _ -> {},
+                            COPY_MAX,
+                            Optional.of(archive));
+            succeeded(host, "copy the data", result);
+            Download.unpack(archive, target);
+        } finally {
+            Files.deleteIfExists(archive);
         }
     }
 
@@ -395,13 +436,25 @@ public final class SshHost implements Hosts {
             SshConnection.Payload payload,
             Duration deadline)
             throws IOException {
+        return run(host, script, epoch, call, payload, deadline, Optional.empty());
+    }
+
+    private Result run(
+            HostSpec host,
+            String script,
+            String epoch,
+            List<String> call,
+            SshConnection.Payload payload,
+            Duration deadline,
+            Optional<Path> outputFile)
+            throws IOException {
         var arguments =
                 new ArrayList<>(
                         List.of(owner.cluster(), owner.clusterUid(), epoch, host.dataDir().text()));
         arguments.addAll(call);
         try {
             return new SshConnection(host, owner.stateRoot(), "-c " + owner.cluster())
-                    .run(script, arguments, payload, deadline);
+                    .run(script, arguments, payload, deadline, outputFile);
         } catch (InterruptedException _) {
             // The local host reports an interrupted file operation in the same way.
             Thread.currentThread().interrupt();

@@ -77,7 +77,10 @@ public sealed interface PlanStep {
 
     /// Moves a member's data and identity record into quarantine. Nothing is deleted.
     @JsonTypeName("QuarantineData")
-    record QuarantineData(String host, String member, String reason) implements PlanStep {}
+    record QuarantineData(String host, String member, String reason) implements PlanStep {
+        /// The reason for data that an in-place restore has replaced.
+        public static final String BEFORE_RESTORE = "before-restore";
+    }
 
     /// Enters a phase of a CA rotation, which changes the files in the state directory.
     @JsonTypeName("EnterCaPhase")

@@ -116,11 +116,38 @@ install_data() {
     create_user
     require_no_data
     own_data
+    rm -rf "$staged"
     receive "$data" "$1"
+    move_into_place "$incoming"
+}
+
+move_into_place() {
     require_no_data
-    chown -hR $user: "$incoming/member"
-    mv -T "$incoming/member" "$data/member"
+    chown -hR $user: "$1/member"
+    mv -T "$1/member" "$data/member"
     durable "$data"
+}
+
+staged=$data/.staged-$cluster
+
+# stage_data CHECKSUMS. Receives restored data while the old member is still running.
+stage_data() {
+    discard_staged
+    create_user
+    own_data
+    receive "$data" "$1"
+    mv -T "$incoming" "$staged"
+}
+
+install_staged() {
+    fence
+    move_into_place "$staged"
+    rmdir "$staged"
+}
+
+discard_staged() {
+    fence
+    rm -rf "$staged"
 }
 
 # key_pair DIRECTORY, then three times FILE CONTENT. etcd reads the files through the link "current".

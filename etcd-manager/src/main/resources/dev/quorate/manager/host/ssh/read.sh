@@ -85,3 +85,8 @@ reaches() {
         *) fail HOST_UNREACHABLE "$result" ;;
     esac
 }
+
+# copy_data DIRECTORY. The exit code of tar is 1 if a running etcd has written to a file meanwhile.
+copy_data() {
+    tar -c -I 'gzip -1' --exclude '*.tmp' -C "$data/$1" . || [ $? = 1 ]
+}

@@ -1,0 +1,34 @@
+package dev.quorate.app.recovery;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.app.restore.RestorePreview;
+import dev.quorate.manager.plan.model.Intent.Placement;
+
+import java.util.List;
+import java.util.Optional;
+
+/// Describes an in-place restore before anything is changed.
+///
+/// @param resumed whether it continues an interrupted restore
+/// @param sources the sources that were compared; empty if the operator named a target
+/// @param source the name of the selected one
+/// @param revision the revision that is restored
+/// @param servedRevision the first revision of the restored cluster
+/// @param discardedRevisions for an undo, the revisions written since the last restore
+/// @param unreachableHosts the hosts that are fenced only when they return
+/// @param restore the backup and archive segments, if the operator named a target
+public record InPlacePlan(
+        String cluster,
+        boolean resumed,
+        List<RecoverySource> sources,
+        Optional<String> source,
+        long revision,
+        long servedRevision,
+        Optional<Long> discardedRevisions,
+        List<Placement> members,
+        List<String> unreachableHosts,
+        List<String> steps,
+        List<String> notes,
+        Optional<RestorePreview.Reachable> restore,
+        @JsonIgnore Optional<InPlaceService.Work> work) {}

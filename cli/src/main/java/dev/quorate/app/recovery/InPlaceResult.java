@@ -1,0 +1,24 @@
+package dev.quorate.app.recovery;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/// The result of an in-place restore.
+///
+/// @param revision the revision that was restored
+/// @param servedRevision the first revision of the restored cluster
+/// @param matchesSource false if a client compacted the cluster before it could be compared
+/// @param savedBackup the backup of the state before the restore
+/// @param outageSeconds from stopping the first old member until all new ones were healthy, or the
+///   part of that in a resumed run
+public record InPlaceResult(
+        String cluster,
+        String operation,
+        String lineage,
+        long revision,
+        long servedRevision,
+        int members,
+        long keys,
+        boolean matchesSource,
+        Optional<String> savedBackup,
+        Duration outageSeconds) {}

@@ -1,0 +1,81 @@
+package dev.quorate.cli.restore;
+
+import dev.quorate.app.recovery.QuorumStarter;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.output.ExitCode;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.util.Optional;
+
+/// Implements `quorate dr recover-quorum`.
+@Command(
+        name = "recover-quorum",
+        description = {
+            "Recover a cluster that has lost quorum",
+            "First starts the members whose data is intact. If that does not restore quorum,"
+                + " compares the surviving members with the backups, and rebuilds the cluster in"
+                + " place from the source that loses least."
+        },
+        footer = {
+            "  quorate dr recover-quorum -c prod --dry-run",
+            "  quorate dr recover-quorum -c prod --from prod-2 --confirm prod",
+            "  quorate dr recover-quorum -c prod --override unreachable-hosts --reason 'rack 2 is"
+                    + " lost'"
+        })
+public final class DrRecoverQuorumCommand extends BaseCommand {
+    @Option(
+            names = "--from",
+            paramLabel = "SOURCE",
+            description =
+                    "Recover from this member, or from `backup` (default: the source with the"
+                            + " highest revision).")
+    private @Nullable String from;
+
+    @Mixin private InPlaceFlow flow;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var terminal = terminal();
+        try (var cluster = app().openManaged(flow.option.required());
+                var service =
+                        flow.service(
+                                app(),
+                                cluster,
+                                new TrustOption(),
+                                caller(),
+                                terminal,
+                                spec.commandLine())) {
+            var starter = new QuorumStarter(app(), cluster, terminal);
+            if (flow.change.dryRun) {
+                var intact = starter.intactMembers();
+                if (!intact.isEmpty()) {
+                    terminal.note(
+                            "Would first start %s. This plan applies only if that does not restore quorum."
+                                    .formatted(String.join(", ", intact)));
+                }
+            } else {
+                var started = starter.start(caller(), flow.change.timeouts());
+                if (started.isPresent()) {
+                    terminal.print(
+                            started.get(),
+                            flow.output.format,
+                            _ -> {
+                                terminal.data(
+                                        "Cluster \"%s\" has quorum again; no data was lost"
+                                                .formatted(cluster.name()));
+                                terminal.next("quorate cluster status -c " + cluster.name());
+                            });
+                    return ExitCode.DONE;
+                }
+            }
+            return flow.execute(service, service.planRecovery(Optional.ofNullable(from)), terminal);
+        }
+    }
+}

@@ -1,0 +1,186 @@
+package dev.quorate.cli.restore;
+
+import static dev.quorate.cli.restore.RestoreView.field;
+
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.recovery.InPlacePlan;
+import dev.quorate.app.recovery.InPlaceResult;
+import dev.quorate.app.recovery.InPlaceService;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.OverrideOptions;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Table;
+import dev.quorate.manager.control.Cluster;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// The options, plan, confirmation and result of the commands that restore a cluster in place.
+final class InPlaceFlow {
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description =
+                    "Confirm replacing the cluster's data by repeating its name; --yes is not"
+                            + " enough.")
+    private @Nullable String confirm;
+
+    @Mixin ClusterOption option;
+    @Mixin StoreOptions store;
+    @Mixin IdentityOption identity;
+    @Mixin private OverrideOptions override;
+    @Mixin ChangeOptions change;
+    @Mixin OutputOptions output;
+
+    InPlaceService service(
+            AppContext app,
+            Cluster cluster,
+            TrustOption trust,
+            Caller caller,
+            Terminal terminal,
+            CommandLine commandLine)
+            throws IOException, InterruptedException {
+        var skip = override.reasonFor(ClusterService.UNREACHABLE_HOSTS, commandLine).isPresent();
+        return new InPlaceService(
+                app,
+                cluster,
+                new InPlaceService.Options(
+                        store.address(commandLine),
+                        identity.identities(),
+                        trust::of,
+                        skip,
+                        terminal.arguments(),
+                        caller,
+                        change.timeouts()),
+                terminal);
+    }
+
+    /// Shows a plan and, unless this is a dry run, confirms and applies it.
+    int execute(InPlaceService service, InPlacePlan plan, Terminal terminal)
+            throws IOException, InterruptedException {
+        if (!change.dryRun || !output.format.document()) {
+            lines(plan).forEach(terminal::note);
+        }
+        if (change.dryRun) {
+            terminal.print(
+                    plan,
+                    output.format,
+                    _ -> {
+                        for (int i = 0; i < plan.steps().size(); i++) {
+                            terminal.note("%4d. %s".formatted(i + 1, plan.steps().get(i)));
+                        }
+                        terminal.data(
+                                "Would take %s. Nothing was changed."
+                                        .formatted(Text.count(plan.steps().size(), "step")));
+                    });
+            return ExitCode.DONE;
+        }
+        terminal.confirmByName(
+                change,
+                confirm,
+                plan.cluster(),
+                "This stops cluster \"%s\" and replaces its data. The current data is quarantined, not deleted."
+                        .formatted(plan.cluster()));
+        var result = service.apply(plan);
+        terminal.print(result, output.format, _ -> print(result, terminal));
+        return ExitCode.DONE;
+    }
+
+    private List<String> lines(InPlacePlan plan) {
+        var lines = new ArrayList<String>();
+        if (!plan.sources().isEmpty()) {
+            var table = new Table("SOURCE", "LOCATION", "REVISION", "NOTE");
+            plan.sources()
+                    .forEach(source ->
+                            table.row(
+                                    source.name(),
+                                    source.location(),
+                                    source.revision().map(String::valueOf).orElse("-"),
+                                    Text.printable(
+                                            source.problem()
+                                                    .orElse(
+                                                            plan.source()
+                                                                            .equals(
+                                                                                    Optional.of(
+                                                                                            source
+                                                                                                    .name()))
+                                                                    ? "selected"
+                                                                    : "-"))));
+            lines.addAll(table.lines());
+            lines.add("");
+        }
+        plan.restore()
+                .ifPresentOrElse(
+                        restore ->
+                                RestoreView.plan(restore).stream()
+                                        .map(store::addTo)
+                                        .forEach(lines::add),
+                        () ->
+                                lines.add(
+                                        field(
+                                                "Target",
+                                                "revision %d%s, served as revision %d"
+                                                        .formatted(
+                                                                plan.revision(),
+                                                                plan.source()
+                                                                        .map(name ->
+                                                                                " from " + name)
+                                                                        .orElse(""),
+                                                                plan.servedRevision()))));
+        plan.discardedRevisions()
+                .ifPresent(count ->
+                        lines.add(
+                                field(
+                                        "Discards",
+                                        Text.count(count, "revision")
+                                                + " written since the last restore")));
+        plan.notes().forEach(note -> lines.add(field("Note", note)));
+        lines.add(
+                field(
+                        "Members",
+                        plan.members().stream()
+                                .map(at -> at.member() + " on " + at.host())
+                                .collect(Collectors.joining(", "))));
+        return lines;
+    }
+
+    private static void print(InPlaceResult result, Terminal terminal) {
+        terminal.data(
+                "Restored revision %d into cluster \"%s\" (%s); it was unavailable for %s"
+                        .formatted(
+                                result.revision(),
+                                result.cluster(),
+                                Text.count(result.members(), "member"),
+                                Text.duration(result.outageSeconds())));
+        terminal.note(field("Revision", "bumped to " + result.servedRevision()));
+        terminal.note(
+                result.matchesSource()
+                        ? field(
+                                "Verified",
+                                "every member matches the source (%s)"
+                                        .formatted(Text.count(result.keys(), "key")))
+                        : "warning: the members match each other, but cannot be compared with the"
+                                + " source: the cluster was compacted after the restore");
+        terminal.next(
+                "quorate cluster status -c %1$s\nquorate restore undo -c %1$s  # to return to the state before this command"
+                        .formatted(result.cluster()));
+    }
+}

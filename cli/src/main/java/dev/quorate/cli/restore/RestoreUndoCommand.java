@@ -1,0 +1,42 @@
+package dev.quorate.cli.restore;
+
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.TrustOption;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+import java.io.IOException;
+
+/// Implements `quorate restore undo`.
+@Command(
+        name = "undo",
+        description = {
+            "Return to the state before the last in-place restore",
+            "This is another in-place restore: it saves the current state, discards the writes"
+                    + " since the last restore and raises the revision again. The source is the"
+                    + " quarantined data of the old members or the backups, whichever is newer."
+        },
+        footer = {
+            "  quorate restore undo -c prod --dry-run",
+            "  quorate restore undo -c prod --confirm prod"
+        })
+public final class RestoreUndoCommand extends BaseCommand {
+    @Mixin private InPlaceFlow flow;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var terminal = terminal();
+        try (var cluster = app().openManaged(flow.option.required());
+                var service =
+                        flow.service(
+                                app(),
+                                cluster,
+                                new TrustOption(),
+                                caller(),
+                                terminal,
+                                spec.commandLine())) {
+            return flow.execute(service, service.planUndo(), terminal);
+        }
+    }
+}

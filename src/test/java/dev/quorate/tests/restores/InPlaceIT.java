@@ -1,0 +1,312 @@
+package dev.quorate.tests.restores;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.fixture.MemberProcess;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.RecordingWriter;
+import dev.quorate.tests.fixture.RunningCommand;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
+
+/// Tests in-place restore, its undo and quorum recovery on local clusters.
+class InPlaceIT {
+    private static final String VERSION = "3.6.16";
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
+    private static final long BUMP = 1_000_000_000L;
+
+    @RegisterExtension final Quorate quorate = Quorate.forEachTest();
+
+    @Test
+    void restoresAndUndoesWhileClientsStayConnected() throws Exception {
+        var cluster = quorate.create("dev", 3, VERSION);
+        var endpoints = cluster.endpoints();
+        var first = endpoints.getFirst();
+        long good = put(cluster, first, "config", "good");
+        quorate.succeed("backup", "now", "-c", "dev");
+        put(cluster, first, "config", "bad");
+        var restore = "restore run -c dev --in-place --to-revision " + good;
+        quorate.run(words("restore undo -c dev")).expectRefusal(6, "never been restored in place");
+        quorate.run(words("dr recover-quorum -c dev")).expectRefusal(6, "has quorum");
+        quorate.run(words(restore + " --yes")).expectRefusal(7, "--confirm dev");
+        quorate.run(words(restore + " --no-bump")).expect(2);
+        assertThat(quorate.succeed(words(restore + " --dry-run")).err())
+                .containsSubsequence("stop dev-3", "quarantine the data of dev-1", "start dev-4");
+
+        try (var writer = RecordingWriter.to(cluster)) {
+            var watcher = watch(cluster, first, good);
+            var restored = quorate.succeed(words(restore + " --confirm dev -o json")).json();
+            long served = restored.path("servedRevision").asLong();
+
+            assertThat(served).isGreaterThan(good + BUMP);
+            assertThat(cluster.endpoints()).isEqualTo(endpoints);
+            assertThat(get(cluster, first, "config")).isEqualTo("good");
+            assertCompacted(watcher);
+            assertThat(held()).containsExactly(restored.path("savedBackup").asString());
+            assertThat(
+                            quorate.succeed(words("restore plan -c dev --latest -o json"))
+                                    .json()
+                                    .path("lineage"))
+                    .isEqualTo(restored.path("lineage"));
+            writer.awaitProgress();
+            writer.stop();
+
+            long last = put(cluster, first, "config", "discarded");
+            watcher = watch(cluster, first, last);
+            var undo = quorate.succeed(words("restore undo -c dev --confirm dev -o json"));
+
+            assertThat(undo.err()).contains("Discards   %d revisions".formatted(last - served));
+            assertThat(undo.json().path("servedRevision").asLong()).isEqualTo(last + BUMP);
+            assertThat(get(cluster, first, "config")).isEqualTo("bad");
+            assertCompacted(watcher);
+            assertThat(held()).containsExactly(undo.json().path("savedBackup").asString());
+            assertThat(writer.losses(cluster))
+                    .as("only the writes to the restored cluster are discarded")
+                    .isNotEmpty()
+                    .allMatch(loss -> loss.matches(".* of revision \\d{10} is missing"));
+        }
+        assertThat(cluster.status().toString()).doesNotContain("outside Quorate");
+        assertThat(ManagedCluster.each(cluster.status(), "name"))
+                .containsExactly("dev-7", "dev-8", "dev-9");
+        assertThat(quorate.memberProcesses()).hasSize(3);
+        assertThat(cluster.directory().resolve("scratch")).isEmptyDirectory();
+    }
+
+    @Test
+    @Tag("full")
+    void resumesKilledRestoreAndUndoWithoutInterferenceFromDaemon() throws Exception {
+        var cluster = quorate.create("dev", 3, VERSION);
+        var first = cluster.endpoints().getFirst();
+        var daemon = daemon();
+        long good = put(cluster, first, "config", "good");
+        awaitArchived(put(cluster, first, "config", "bad"));
+
+        var restore = "restore run -c dev --in-place --confirm dev --to-revision " + good;
+        killAfter(cluster, restore, "StopMember", "dev-2");
+        await().atMost(DEADLINE)
+                .until(() -> daemon.errors().contains("in-place restore has not finished"));
+
+        assertThat(MemberProcess.on(cluster.dataDirectory("local-1"))).isEmpty();
+        assertThat(cluster.status().path("next").asString()).contains("quorate " + restore);
+        quorate.run(words("member start -c dev --yes")).expectRefusal(6, restore);
+        quorate.run(words("cluster apply -c dev --yes")).expectRefusal(6, restore);
+        assertThat(quorate.succeed(words(restore)).err()).contains("resumes the restore");
+        assertThat(get(cluster, first, "config")).isEqualTo("good");
+        awaitArchived(put(cluster, first, "config", "discarded"));
+
+        // Without the quarantined data, the backups are the source.
+        cluster.deleteQuarantinedData();
+        var undo = "restore undo -c dev --confirm dev";
+        killAfter(cluster, undo, "StartMember", "dev-7");
+        quorate.succeed(words(undo));
+
+        assertThat(get(cluster, first, "config")).isEqualTo("bad");
+        awaitArchived(put(cluster, first, "later", "1"));
+        var crashed = cluster.process("local-2");
+        crashed.kill();
+        await().atMost(DEADLINE)
+                .until(() -> MemberProcess.on(cluster.dataDirectory("local-2")).isPresent());
+    }
+
+    @Test
+    @Tag("full")
+    void undoesUnfinishedRestoreOfSnapshotFile() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        var first = cluster.endpoints().getFirst();
+        var file = quorate.home().resolve("old.db").toString();
+        cluster.etcdctl(first, "snapshot", "save", file);
+        put(cluster, first, "config", "kept");
+
+        killAfter(
+                cluster,
+                "restore run -c dev --in-place --confirm dev --from-file " + file,
+                "QuarantineData",
+                "dev-1");
+        quorate.succeed(words("restore undo -c dev --confirm dev"));
+
+        assertThat(get(cluster, first, "config")).isEqualTo("kept");
+        assertThat(cluster.directory().resolve("scratch")).isEmptyDirectory();
+        try (var files = Files.list(cluster.dataDirectory("local-1").getParent())) {
+            assertThat(files).noneMatch(path -> path.toString().endsWith(".restoring"));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void recoversQuorumFromSurvivorThatIsAheadOfBackups() throws Exception {
+        var cluster = quorate.create("dev", 3, VERSION);
+        var survivor = cluster.endpoints().getLast();
+        cluster.memberProcesses().forEach(MemberProcess::kill);
+        assertThat(quorate.succeed(words("dr recover-quorum -c dev")).out())
+                .contains("has quorum again; no data was lost");
+        quorate.succeed("backup", "now", "-c", "dev");
+
+        try (var writer = RecordingWriter.to(cluster)) {
+            writer.stop();
+            put(cluster, survivor, "config", "latest");
+            cluster.wipe("local-1");
+            cluster.wipe("local-2");
+            assertThat(cluster.status().path("next").asString())
+                    .contains("quorate dr recover-quorum -c dev");
+            quorate.run(words("dr recover-quorum -c dev --from dev-1"))
+                    .expectRefusal(2, "dev-1: the data is missing");
+
+            var plan = quorate.succeed(words("dr recover-quorum -c dev --dry-run -o json")).json();
+            assertThat(plan.path("source").asString()).isEqualTo("dev-3");
+            assertThat(revision(plan, "dev-3")).isGreaterThan(revision(plan, "backup"));
+            assertThat(plan.path("notes").toString()).contains("did not know to be committed");
+
+            var recover = "dr recover-quorum -c dev --confirm dev";
+            killAfter(cluster, recover, "QuarantineData", "dev-3");
+            quorate.succeed(words(recover));
+
+            writer.verifyAllPresent(cluster);
+        }
+        assertThat(get(cluster, survivor, "config")).isEqualTo("latest");
+        assertThat(ManagedCluster.each(cluster.status(), "state"))
+                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+    }
+
+    @Test
+    @Tag("full")
+    void recoversQuorumFromArchiveThatIsAheadOfSurvivor() throws Exception {
+        var cluster = quorate.create("dev", 3, VERSION);
+        var first = cluster.endpoints().getFirst();
+        var daemon = daemon();
+        quorate.succeed(words("member stop dev-3 -c dev --yes"));
+
+        try (var writer = RecordingWriter.to(cluster)) {
+            writer.stop();
+            long last = put(cluster, first, "config", "latest");
+            awaitArchived(last);
+            daemon.kill();
+            cluster.wipe("local-1");
+            cluster.wipe("local-2");
+
+            var run = quorate.succeed(words("dr recover-quorum -c dev --confirm dev"));
+
+            assertThat(run.err())
+                    .containsPattern("dev-3 +local-3 +\\d+ +-")
+                    .containsPattern("backup .* " + last + " +selected");
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void recoversQuorumWithAuthenticationAndWithoutAnyBackupOnOldestEtcd() throws Exception {
+        var cluster = quorate.create("dev", 3, "3.4.23");
+        var survivor = cluster.endpoints().getLast();
+        for (var command :
+                List.of(
+                        "user add root:secret",
+                        "user grant-role root root",
+                        "user add quorate:secret",
+                        "user grant-role quorate root",
+                        "auth enable")) {
+            cluster.etcdctl(survivor, words(command));
+        }
+        put(cluster, survivor, "config", "latest");
+        cluster.wipe("local-1");
+        cluster.wipe("local-2");
+
+        var run = quorate.succeed(words("dr recover-quorum -c dev --confirm dev"));
+
+        assertThat(run.err()).contains("no backup of this data exists");
+        assertThat(get(cluster, survivor, "config")).isEqualTo("latest");
+        assertThat(cluster.etcdctl(survivor, "user", "list")).contains("quorate", "root");
+    }
+
+    private RunningCommand daemon() throws Exception {
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        awaitArchived(1);
+        return daemon;
+    }
+
+    private void awaitArchived(long revision) {
+        await().atMost(DEADLINE)
+                .pollInterval(Duration.ofMillis(500))
+                .until(() ->
+                        quorate.run(words("restore plan -c dev --to-revision " + revision))
+                                        .exitCode()
+                                == 0);
+    }
+
+    private void killAfter(ManagedCluster cluster, String command, String step, String member)
+            throws Exception {
+        var running = quorate.start(words(command));
+        assertThat(running.awaitCondition(() -> cluster.hasCompletedStep(step, member)))
+                .as(running.errors())
+                .isTrue();
+        running.kill();
+    }
+
+    private List<String> held() {
+        return quorate.succeed(words("backup list -c dev -o json"))
+                .json()
+                .path("items")
+                .valueStream()
+                .filter(backup -> backup.path("held").asBoolean())
+                .map(backup -> backup.path("id").asString())
+                .toList();
+    }
+
+    private static long revision(JsonNode plan, String source) {
+        return plan.path("sources")
+                .valueStream()
+                .filter(found -> found.path("name").asString().equals(source))
+                .findFirst()
+                .orElseThrow()
+                .path("revision")
+                .asLong();
+    }
+
+    /// etcdctl reconnects, and exits only when the server cancels the watch.
+    private static Future<String> watch(ManagedCluster cluster, Endpoint endpoint, long revision) {
+        var task =
+                new FutureTask<>(
+                        () -> cluster.etcdctl(endpoint, "watch", "config", "--rev=" + revision));
+        Thread.startVirtualThread(task);
+        return task;
+    }
+
+    private static void assertCompacted(Future<String> watcher) {
+        assertThat(watcher)
+                .failsWithin(DEADLINE)
+                .withThrowableThat()
+                .withMessageContaining("required revision has been compacted");
+    }
+
+    private static long put(ManagedCluster cluster, Endpoint endpoint, String key, String value)
+            throws Exception {
+        return new JsonMapper()
+                .readTree(cluster.etcdctl(endpoint, "put", key, value, "-w", "json"))
+                .path("header")
+                .path("revision")
+                .asLong();
+    }
+
+    private static String get(ManagedCluster cluster, Endpoint endpoint, String key)
+            throws Exception {
+        return cluster.etcdctl(endpoint, "get", key, "--print-value-only").strip();
+    }
+
+    private static String[] words(String command) {
+        return Stream.of(command.split(" ")).toArray(String[]::new);
+    }
+}

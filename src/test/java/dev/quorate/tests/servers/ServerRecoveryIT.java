@@ -1,0 +1,108 @@
+package dev.quorate.tests.servers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.RecordingWriter;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.time.Duration;
+
+/// Tests in-place restore, its undo and quorum recovery on servers.
+@Tag("full")
+class ServerRecoveryIT {
+    private static final Duration DEADLINE = Duration.ofMinutes(2);
+
+    @RegisterExtension final Quorate quorate = Quorate.forEachTest();
+
+    @Test
+    void restoresInPlaceAndUndoesFromQuarantinedData() throws Exception {
+        var fleet = Fleet.shared().reset();
+        var cluster = fleet.create(quorate, "prod", 3, 3);
+        var first = cluster.endpoints().getFirst();
+        cluster.etcdctl(first, "put", "config", "good");
+        var backup = run("backup now -c prod -o json").expect(0).json().path("id").asString();
+
+        try (var writer = RecordingWriter.to(cluster)) {
+            cluster.etcdctl(first, "put", "config", "bad");
+            run("restore run -c prod --in-place --confirm prod --to-snapshot " + backup).expect(0);
+            assertThat(cluster.etcdctl(first, "get", "config")).contains("good");
+            writer.awaitProgress();
+            writer.stop();
+
+            assertThat(run("restore undo -c prod --confirm prod").expect(0).err())
+                    .containsPattern("prod-\\d +h\\d +\\d+ +selected");
+
+            assertThat(cluster.etcdctl(first, "get", "config")).contains("bad");
+            assertThat(writer.losses(cluster))
+                    .isNotEmpty()
+                    .allMatch(loss -> loss.matches(".* of revision \\d{10} is missing"));
+        }
+        assertThat(fleet.host(1).succeed("ls -A /var/lib/etcd/prod").lines())
+                .hasSize(3)
+                .allMatch(name -> name.equals("member") || name.endsWith("-before-restore"));
+    }
+
+    @Test
+    void recoversQuorumOnSurvivorAndSpareAndFencesHostsThatReturn() throws Exception {
+        var fleet = Fleet.shared().reset();
+        var cluster = fleet.create(quorate, "prod", 3, 4);
+        var lost = cluster.endpoints().getFirst();
+        var survivor = cluster.endpoints().getLast();
+        try (var writer = RecordingWriter.to(cluster)) {
+            writer.stop();
+            cluster.etcdctl(survivor, "put", "config", "old");
+            fleet.host(1).kill();
+            fleet.host(2).kill();
+
+            var recover = "dr recover-quorum -c prod --confirm prod";
+            var override = " --override unreachable-hosts --reason lost";
+            run(recover).expectRefusal(6, "h1", "h2", recover + override);
+            assertThat(run(recover + override).expect(0).err())
+                    .contains("prod-4 on h3, prod-5 on h4", "quorate cluster scale 3 -c prod");
+            writer.verifyAllPresent(cluster);
+        }
+        cluster.etcdctl(survivor, "put", "config", "new");
+
+        // The two old members start with their hosts, and have a quorum of their own.
+        fleet.host(1).start();
+        fleet.host(2).start();
+        await().atMost(DEADLINE).ignoreExceptions().until(() -> value(cluster, lost).equals("old"));
+        var status = cluster.status();
+        assertThat(ManagedCluster.each(status, "name")).containsExactly("prod-4", "prod-5");
+        assertThat(status.toString()).contains("may serve old data on: h1, h2");
+
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        assertThat(
+                        daemon.awaitCondition(
+                                () -> cluster.hasCompletedStep("QuarantineData", "prod-2")))
+                .isTrue();
+        daemon.kill();
+        for (var host : new int[] {1, 2}) {
+            assertThat(
+                            fleet.host(host)
+                                    .run(
+                                            "pgrep -x etcd || systemctl is-enabled "
+                                                    + Fleet.unit("prod"))
+                                    .exitCode())
+                    .isNotZero();
+        }
+        run("cluster scale 3 -c prod --yes").expect(0);
+        assertThat(value(cluster, cluster.endpoints().getLast())).isEqualTo("new");
+    }
+
+    private static String value(ManagedCluster cluster, Endpoint endpoint) throws Exception {
+        return cluster.etcdctl(endpoint, "get", "config", "--print-value-only").strip();
+    }
+
+    private CommandRun run(String command) {
+        return quorate.run(command.split(" "));
+    }
+}
