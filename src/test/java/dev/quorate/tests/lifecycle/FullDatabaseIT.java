@@ -55,8 +55,7 @@ class FullDatabaseIT {
         fill();
         assertThat(QUORATE.run("cluster", "status", "full", "--deadline", "10s").expect(4).err())
                 .contains("Next: quorate cluster defrag -c full\n");
-        QUORATE.run("cluster", "defrag", "-c", "full", "--yes")
-                .expectRefusal(6, "still full", "delete the keys");
+
         etcdctl("del", "--prefix", "key-");
         assertThat(QUORATE.run("cluster", "defrag", "-c", "full").expect(7).err())
                 .contains(

@@ -5,7 +5,9 @@ import static dev.quorate.tests.maintenance.Databases.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.AppContext;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -22,6 +24,7 @@ import tools.jackson.databind.JsonNode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 
 /// Tests maintenance of a managed three-member cluster.
@@ -122,6 +125,17 @@ class ManagedMaintenanceIT {
                                 && each.path("p99Millis").asDouble() > 0);
         assertThat(client.count("/quorate-loadtest/")).isZero();
         assertThat(ManagedCluster.each(cluster.status(), "state")).containsOnly("HEALTHY");
+    }
+
+    @Test
+    void defragmentsNothingDuringSnapshot() throws Exception {
+        try (var opened =
+                        new AppContext(QUORATE.environment(), InstantSource.system()).open("prod");
+                var _ = opened.lock(Role.BACKUP, "backup now", "ann")) {
+            assertThat(run("cluster defrag -c prod --threshold 0 --yes").expect(9).err())
+                    .contains("backup now by ann")
+                    .doesNotContain("Defragmented");
+        }
     }
 
     @Test

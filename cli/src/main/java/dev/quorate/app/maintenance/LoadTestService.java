@@ -146,10 +146,10 @@ public record LoadTestService(AppContext app) {
             var workload = new Workload(client, plan.prefix(), lease);
             var load = new FutureTask<>(() -> workload.send(plan.rate(), plan.duration()));
             try (var _ = workload.start()) {
-                Thread.ofPlatform().daemon().name("load-test").start(load);
+                var sender = Thread.ofPlatform().daemon().name("load-test").start(load);
                 var stopped = Optional.<String>empty();
-                if (plan.stoppedLeader().isPresent()) {
-                    Thread.sleep(plan.duration().dividedBy(3));
+                if (plan.stoppedLeader().isPresent()
+                        && !sender.join(plan.duration().dividedBy(3))) {
                     stopped = Optional.of(restartLeader(cluster, timeouts, caller, progress));
                     if (load.isDone()) {
                         progress.note(

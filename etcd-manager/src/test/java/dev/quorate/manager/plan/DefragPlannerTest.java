@@ -13,10 +13,12 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent.Defragment;
 import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.spec.ClusterSpec;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.Map;
 
 class DefragPlannerTest {
     private static final Shape THREE = Shape.of(HEALTHY, HEALTHY, HEALTHY);
@@ -25,6 +27,11 @@ class DefragPlannerTest {
     /// Previews a cluster whose members have 100 MiB each, with the given MiB unused. The first
     /// member leads.
     private static PlanPreview preview(Defragment intent, List<String> alarms, int... unused) {
+        return preview(THREE.spec(3), intent, alarms, unused);
+    }
+
+    private static PlanPreview preview(
+            ClusterSpec spec, Defragment intent, List<String> alarms, int... unused) {
         var view = THREE.view();
         var hosts =
                 view.hosts().stream()
@@ -51,7 +58,7 @@ class DefragPlannerTest {
                         })
                         .toList();
         return PlanPreview.of(
-                THREE.spec(3),
+                spec,
                 new ClusterView(view.at(), view.membership(), hosts),
                 THREE.history(intent),
                 Shape.NOW);
@@ -94,6 +101,27 @@ class DefragPlannerTest {
     void leavesAlarmUnlessAskedToDisarm() {
         assertThat(steps(preview(new Defragment(30, 0, false), FULL, 0, 50, 0)))
                 .containsExactly("defragment c-2");
+    }
+
+    @Test
+    void leavesAlarmIfDatabaseIsStillAtQuota() {
+        var intent = new Defragment(30, 0, true);
+        var spec = THREE.spec(3);
+        var small =
+                new ClusterSpec(
+                        spec.name(),
+                        spec.version(),
+                        3,
+                        spec.hosts(),
+                        new ClusterSpec.EtcdSettings(101L << 20, Map.of()),
+                        spec.tls(),
+                        spec.replacement(),
+                        spec.backup(),
+                        spec.objectives(),
+                        spec.drills());
+        assertThat(refusal(preview(small, intent, FULL, 0, 0, 0))).isEqualTo(ErrorCode.NOSPACE);
+        assertThat(steps(preview(spec, intent, FULL, 0, 0, 0)))
+                .containsExactly("disarm the NOSPACE alarm");
     }
 
     @Test

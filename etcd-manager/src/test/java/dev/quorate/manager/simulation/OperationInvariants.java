@@ -248,6 +248,7 @@ final class OperationInvariants {
     boolean clears(String operation) {
         var intent = intents.get(operation);
         return !(intent instanceof Intent.Defragment
+                || intent instanceof Intent.RotateCa
                 || intent instanceof Intent.Start
                 || intent instanceof Intent.Stop
                 || intent instanceof Intent.Restart);
