@@ -280,6 +280,13 @@ final class MembershipInvariants {
         var truth = world.quorumState();
         var seen = probedRecently(program) ? program.seen() : truth;
         var harmless = !truth.hasQuorum() && !truth.serving().contains(id);
+        // The operator has confirmed a plan that restarts the only voter.
+        harmless |=
+                seen.voters().size() == 1
+                        && operations
+                                .intent(program)
+                                .filter(Intent.RotateCa.class::isInstance)
+                                .isPresent();
         if (!harmless && !truth.survives(id, false) && !seen.survives(id, false)) {
             throw new Violation(
                     "quorum-preserved",
