@@ -161,6 +161,13 @@ public final class Tls {
         return context(List.of(), systemTrustManager()).getSocketFactory();
     }
 
+    /// Returns a socket factory for mutual TLS from PEM files.
+    public static SSLSocketFactory socketFactory(Path caFile, Path certificate, Path key)
+            throws IOException {
+        return context(List.of(keyManager(certificate, key)), trustManager(certificates(caFile)))
+                .getSocketFactory();
+    }
+
     static List<KeyManager> keyManagers(TlsCredentials identity) {
         return List.of(new FixedKeyManager(identity.chain(), identity.key()));
     }

@@ -58,6 +58,7 @@ import dev.quorate.cli.host.HostCommand;
 import dev.quorate.cli.host.HostTrustCommand;
 import dev.quorate.cli.maintenance.ClusterDefragCommand;
 import dev.quorate.cli.maintenance.ClusterLoadTestCommand;
+import dev.quorate.cli.maintenance.ClusterUpgradeCommand;
 import dev.quorate.cli.member.MemberAddCommand;
 import dev.quorate.cli.member.MemberCommand;
 import dev.quorate.cli.member.MemberListCommand;
@@ -200,6 +201,7 @@ final class Commands {
                 new Verb("scale", ClusterScaleCommand::new),
                 new Verb("defrag", ClusterDefragCommand::new),
                 new Verb("loadtest", ClusterLoadTestCommand::new),
+                new Verb("upgrade", ClusterUpgradeCommand::new),
                 new Verb("history", ClusterHistoryCommand::new),
                 new Verb("pause", ClusterPauseCommand::new),
                 new Verb("resume", ClusterResumeCommand::new),

@@ -99,7 +99,7 @@ final class HelpLayout {
                                     new Group(
                                             "Create and change",
                                             "create plan apply scale leader destroy"),
-                                    new Group("Maintain", "defrag loadtest"),
+                                    new Group("Maintain", "upgrade defrag loadtest"),
                                     new Group("Automatic repair", "pause resume")),
                     "quorate member",
                             List.of(
@@ -122,6 +122,7 @@ final class HelpLayout {
                     "cluster apply",
                     "cluster scale",
                     "cluster defrag",
+                    "cluster upgrade",
                     "cluster loadtest",
                     "cluster pause",
                     "cluster resume",

@@ -93,7 +93,7 @@ class MemberCommandsIT {
                 .doesNotContain(quarantined.path("name").asString());
     }
 
-    /// Checks that a lower member count applies at once, and a changed flag only after a restart.
+    /// Checks that one command restarts the members with a changed quota and lowers their number.
     private void appliesChangedSpec(ManagedCluster cluster) throws IOException {
         var stored = Files.readString(cluster.directory().resolve("cluster.yaml"));
         var changed =
@@ -104,14 +104,10 @@ class MemberCommandsIT {
 
         var applied =
                 quorate.run("cluster", "apply", "-c", NAME, "-f", changed.toString(), "--yes")
-                        .expect(3);
-
+                        .expect(0);
         assertThat(applied.out()).contains("3/3 members healthy");
-        assertThat(applied.err())
-                .contains(
-                        "single-1 needs a restart to apply changed flags: --quota-backend-bytes is"
-                                + " ",
-                        "next:  quorate member restart -c single");
+        assertThat(applied.err()).contains("expected 3221225472", "Stopped single-1");
+        assertThat(quorate.succeed("cluster", "plan", NAME).out()).contains("Nothing to do");
         expectVoters(cluster, 3);
     }
 

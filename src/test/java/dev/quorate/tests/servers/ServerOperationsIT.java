@@ -69,6 +69,32 @@ class ServerOperationsIT {
         }
     }
 
+    @Test
+    void installsBinariesEverywhereAndUpgradesServers() throws Exception {
+        quorate.succeed(
+                "cluster",
+                "create",
+                "prod",
+                "-f",
+                Fleet.file(quorate, fleet.spec("prod", 3, 3).replace(Fleet.VERSION, "3.5.35")));
+        var cluster = quorate.cluster("prod", Fleet.VERSION);
+        try (var writer = RecordingWriter.to(cluster)) {
+            var command = quorate.start("cluster", "upgrade", Fleet.VERSION, "-c", "prod", "--yes");
+            assertThat(command.awaitCondition(() -> command.errors().contains("Stopped")))
+                    .as(command.errors())
+                    .isTrue();
+            command.kill();
+            for (var number = 1; number <= 3; number++) {
+                fleet.host(number)
+                        .succeed("ls /opt/quorate/etcd/%s/*/etcd".formatted(Fleet.VERSION));
+            }
+            quorate.succeed("cluster", "upgrade", Fleet.VERSION, "-c", "prod", "--yes");
+            assertThat(each(cluster.status(), "version")).containsOnly(Fleet.VERSION);
+            assertHealthy(cluster, 3);
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
     /// The certificates in the state directory are valid, so only the handshake shows the problem.
     @Test
     void reportsAndRenewsInvalidCertificateThatOnlyTheServerHas() throws Exception {

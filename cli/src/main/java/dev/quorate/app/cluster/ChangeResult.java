@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The outcome of a change.
 ///
@@ -26,6 +27,16 @@ public record ChangeResult(
             String reason,
             @Nullable String result,
             @JsonProperty("seconds") @Nullable Duration took) {}
+
+    /// Combines two operations of one command.
+    ChangeResult followedBy(ChangeResult next) {
+        return new ChangeResult(
+                operation,
+                cluster,
+                Stream.concat(steps.stream(), next.steps.stream()).toList(),
+                next.result,
+                took.plus(next.took));
+    }
 
     static ChangeResult of(OperationReport report) {
         var steps =

@@ -13,7 +13,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.OperationReport;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.plan.PlanPreview;
-import dev.quorate.manager.plan.VersionChangeGuard;
+import dev.quorate.manager.plan.UpgradePath;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -119,15 +119,17 @@ public record ChangeService(AppContext app) {
         return preview;
     }
 
-    /// Refuses to start members with a different etcd version than they last ran. Every change
-    /// except stop and destroy may start members.
+    /// Refuses to reconcile with a version that was edited in the stored spec.
     private static Optional<Refuse> versionChange(
             Cluster cluster, Intent intent, ClusterSpec desired) throws IOException {
-        return intent instanceof Intent.Stop || intent instanceof Intent.Destroy
-                ? Optional.empty()
-                : cluster.startedEtcd()
-                        .filter(started -> !started.equals(desired.version()))
-                        .map(started -> VersionChangeGuard.refusal(desired, started));
+        var versions = cluster.memberVersions();
+        return intent instanceof Intent.Reconcile && versions.lacks(desired.version())
+                ? Optional.of(
+                        UpgradePath.notByApplying(
+                                desired,
+                                versions.highest(desired),
+                                "$QUORATE_HOME/clusters/%s/cluster.yaml".formatted(cluster.name())))
+                : Optional.empty();
     }
 
     /// Carries out a change. The previewed steps are not replayed: the planner decides each step
@@ -136,6 +138,9 @@ public record ChangeService(AppContext app) {
             ChangePlan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         plan.requireAllowed();
+        if (plan.intent() instanceof Intent.Rollout rollout) {
+            return new RolloutService(app).apply(plan, rollout, timeouts, caller, progress);
+        }
         var request =
                 new Cluster.Request(
                         plan.intent(), plan.command(), caller.user(), timeouts.operation());
@@ -169,15 +174,28 @@ public record ChangeService(AppContext app) {
                 requireNotReplaced(cluster, member, desired);
             }
             cluster.context().requireNoBlockingOperation(intent);
-            var binaries = app.binaries(desired.version(), progress);
+            var binaries = app.binaries(cluster.memberVersions().highest(desired), progress);
             if (!cluster.spec().equals(desired)) {
                 app.clusters().change(cluster, desired);
             }
             recordStart(cluster, intent, binaries);
             try {
-                report = cluster.run(request, lock, binaries, Optional.empty(), progress.steps());
+                report =
+                        cluster.context()
+                                .run(
+                                        request,
+                                        lock,
+                                        version -> app.binaries(version, progress),
+                                        Optional.empty(),
+                                        progress.steps());
             } catch (OperatorException failure) {
+                if (intent instanceof Intent.Rollout rollout) {
+                    throw RolloutService.failed(cluster, rollout, current, failure);
+                }
                 throw desired.equals(current) ? failure : withSpecUpdated(failure, cluster, intent);
+            }
+            if (intent instanceof Intent.Rollout rollout) {
+                cluster.write(rollout.to().applyTo(cluster.spec()));
             }
             if (intent instanceof Intent.Reconcile) {
                 dropDrainedHosts(cluster, progress);

@@ -37,8 +37,7 @@ public record ClusterService(AppContext app) {
     /// member.
     private static final Duration FLAG_PROBE_TIMEOUT = Duration.ofMillis(500);
 
-    /// A member that runs with flags that differ from the spec. Restarting it is left to the
-    /// operator.
+    /// A member that runs with flags that differ from the spec.
     public record FlagDrift(String member, List<String> differences) {}
 
     /// Plans reconciling the cluster with a spec.
@@ -50,12 +49,14 @@ public record ClusterService(AppContext app) {
                 file == null
                         ? cluster.spec()
                         : new SpecLoader(app, progress).readChange(file, cluster);
-        return new ChangeService(app)
-                .plan(
-                        cluster,
-                        new Intent.Reconcile(),
-                        desired,
-                        "cluster apply -c " + cluster.name());
+        var command = "cluster apply -c " + cluster.name();
+        return new RolloutService(app)
+                .withFlags(
+                        new ChangeService(app)
+                                .plan(cluster, new Intent.Reconcile(), desired, command),
+                        file == null
+                                ? command
+                                : command + " -f " + ShellText.quoted(file.toString()));
     }
 
     /// Plans changing the number of voters. A local cluster gets more hosts if it needs them.
@@ -131,9 +132,11 @@ public record ClusterService(AppContext app) {
         return new ChangeService(app).plan(cluster, new Intent.Destroy(skipped), command);
     }
 
-    /// Returns the members that are running with other flags than the plan's spec sets.
+    /// Returns the members that run with other flags than the plan's spec sets, unless the plan
+    /// restarts them.
     public List<FlagDrift> flagDrift(ChangePlan plan) throws IOException, InterruptedException {
         return plan.cluster().observe(plan.desired(), FLAG_PROBE_TIMEOUT).hosts().stream()
+                .filter(_ -> !(plan.intent() instanceof Intent.Rollout))
                 .filter(host -> !host.diagnostics().drift().isEmpty())
                 .map(host ->
                         new FlagDrift(

@@ -62,6 +62,7 @@ public record JournaledOperation(String cluster, Operation operation, boolean lo
                     Intent.Start _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.Rollout _,
                     Intent.RotateCa _,
                     Intent.Defragment _,
                     Intent.MoveLeader _ ->

@@ -130,6 +130,7 @@ public record OperationService(AppContext app) {
                     Intent.Start _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.Rollout _,
                     Intent.RotateCa _,
                     Intent.Defragment _,
                     Intent.MoveLeader _ ->

@@ -8,6 +8,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.doctor.HostsCheck;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.UpgradePath;
 import dev.quorate.manager.release.install.KnownFlags;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
@@ -72,12 +73,12 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
                             .formatted(file, cluster.isExternal() ? "have" : "not have"),
                     "start from a copy of " + cluster.state().specFile());
         }
-        var version = cluster.startedEtcd().orElse(current.version());
-        if (!desired.version().equals(version)) {
-            throw notApplicable(
-                    "cannot change the etcd version by applying a spec: the cluster has %s, but %s sets %s"
-                            .formatted(version, file, desired.version()),
-                    "set `version: %s` in %s".formatted(version, file));
+        var versions = cluster.memberVersions();
+        if (versions.byMember().isEmpty()
+                ? !desired.version().equals(current.version())
+                : versions.lacks(desired.version())) {
+            var refusal = UpgradePath.notByApplying(desired, versions.highest(current), file);
+            throw notApplicable(refusal.problem(), refusal.remedy());
         }
         return cluster.isExternal() ? desired : withOccupiedHosts(file, desired, cluster);
     }

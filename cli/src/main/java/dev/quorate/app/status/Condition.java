@@ -52,6 +52,7 @@ public record Condition(
         DRILL_FAILED("DrillFailed", Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
         HOOK_FAILING("HookFailing", Severity.WARNING),
+        ROLLOUT_INCOMPLETE("RolloutIncomplete", Severity.WARNING),
         SSH_UNREACHABLE("SshUnreachable", Severity.WARNING),
         MEMBER_UNREACHABLE("MemberUnreachable", Severity.WARNING),
         NEW_LINEAGE("NewLineage", Severity.WARNING),

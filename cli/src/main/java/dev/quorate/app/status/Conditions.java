@@ -10,6 +10,7 @@ import dev.quorate.manager.control.EndpointsHook;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.UpgradePath;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -107,6 +108,7 @@ public final class Conditions {
                                     "quorate cluster apply -c %s  # stops them and quarantines their data"
                                             .formatted(spec.name())));
         }
+        rollout(spec, view).ifPresent(conditions::add);
         conditions.addAll(recovery.conditions());
         certificates.stream()
                 .min(Comparator.comparing(Usable::notAfter))
@@ -156,6 +158,49 @@ public final class Conditions {
                         : "cluster creation or restore has not finished";
         return Optional.of(Condition.of(Type.LIFECYCLE_INCOMPLETE, message))
                 .filter(_ -> state != State.ACTIVE && state != State.DESTROYED);
+    }
+
+    /// Reports an upgrade or a change of flags that has reached only some of the members.
+    private static Optional<Condition> rollout(ClusterSpec spec, ClusterView view) {
+        var running =
+                view.members().stream()
+                        .flatMap(member -> member.host().stream())
+                        .filter(HostView::running)
+                        .toList();
+        var other =
+                running.stream()
+                        .flatMap(host -> host.version().stream())
+                        .filter(version -> !version.equals(spec.version()))
+                        .toList();
+        if (!other.isEmpty()) {
+            return Optional.of(
+                    Condition.of(
+                                    Type.ROLLOUT_INCOMPLETE,
+                                    "%s etcd %s, but the spec has %s"
+                                            .formatted(
+                                                    Text.count(
+                                                            other.size(),
+                                                            "member runs",
+                                                            "members run"),
+                                                    other.getFirst(),
+                                                    spec.version()))
+                            .withRemedy(UpgradePath.command(spec.name(), spec.version())));
+        }
+        var drifted = running.stream().filter(host -> !host.flagDrift().isEmpty()).count();
+        return drifted == 0 || drifted == running.size()
+                ? Optional.empty()
+                : Optional.of(
+                        Condition.of(
+                                        Type.ROLLOUT_INCOMPLETE,
+                                        "%s with other flags than the spec"
+                                                .formatted(
+                                                        Text.count(
+                                                                drifted,
+                                                                "member runs",
+                                                                "members run")))
+                                .withRemedy(
+                                        "quorate cluster apply -c %s  # add -f FILE to resume an interrupted change"
+                                                .formatted(spec.name())));
     }
 
     /// Returns the condition for a failed probe of the backup store.

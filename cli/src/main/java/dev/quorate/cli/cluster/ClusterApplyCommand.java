@@ -28,8 +28,8 @@ import java.util.List;
             "Reconcile a cluster with its spec",
             "Starts stopped members, replaces members that lost their data, and scales to the"
                     + " spec's member count. Use it to bring a cluster up after a power failure.",
-            "Members are not restarted when etcd flags change. The command lists them and exits"
-                    + " with code 3.",
+            "Changed etcd flags are applied by restarting one member at a time. A member that does"
+                    + " not come back is rolled back.",
             "For an adopted cluster, -f changes the backup and connection settings."
         },
         footer = {

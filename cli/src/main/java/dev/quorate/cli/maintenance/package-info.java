@@ -1,4 +1,4 @@
-/// The `cluster defrag` and `cluster loadtest` commands.
+/// The `cluster upgrade`, `cluster defrag` and `cluster loadtest` commands.
 @NullMarked
 package dev.quorate.cli.maintenance;
 

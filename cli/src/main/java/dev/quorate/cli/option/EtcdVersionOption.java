@@ -13,16 +13,21 @@ public final class EtcdVersionOption {
     ///
     /// @throws ParameterException if the version is malformed or not allowed for clusters
     public static EtcdVersion parse(String text, CommandLine commandLine) {
+        return parse("--etcd-version", text, commandLine);
+    }
+
+    /// Parses the version in the named argument.
+    public static EtcdVersion parse(String argument, String text, CommandLine commandLine) {
         try {
             var version = EtcdVersion.parse(text);
             version.dataLossBug()
                     .ifPresent(reason -> {
-                        throw new ParameterException(commandLine, "--etcd-version: " + reason);
+                        throw new ParameterException(commandLine, argument + ": " + reason);
                     });
             return version;
         } catch (IllegalArgumentException malformed) {
             throw new ParameterException(
-                    commandLine, "--etcd-version: " + malformed.getMessage(), malformed);
+                    commandLine, argument + ": " + malformed.getMessage(), malformed);
         }
     }
 }

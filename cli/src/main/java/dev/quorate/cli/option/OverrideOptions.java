@@ -15,8 +15,8 @@ public final class OverrideOptions {
             names = "--override",
             paramLabel = "CHECK",
             description =
-                    "Override a safety check. For stop and restart, quorum-margin allows the"
-                            + " cluster to lose quorum. For destroy and in-place restores,"
+                    "Override a safety check. For stop, restart and upgrade, quorum-margin allows"
+                            + " the cluster to lose quorum. For destroy and in-place restores,"
                             + " unreachable-hosts leaves lost hosts as they are.")
     private @Nullable String check;
 

@@ -364,7 +364,8 @@ class RemedyTest {
 
         var applied = shell.run("cluster", "apply", "-c", "dev", "--yes");
         assertThat(applied.exit()).as(applied.err()).isEqualTo(Failure.REFUSED.exitCode());
-        assertThat(applied.err()).contains("next:  " + putRight);
+        assertThat(applied.err())
+                .contains("next:  quorate cluster upgrade 3.5.35 -c dev", putRight);
         assertThat(shell.run("cluster", "plan", "dev").err()).contains(putRight);
 
         var again = shell.run("cluster", "plan", "dev", "-f", fixed.toString());

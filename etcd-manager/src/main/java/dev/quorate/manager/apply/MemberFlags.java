@@ -65,7 +65,8 @@ public final class MemberFlags {
                     List.of(
                             "--initial-cluster-state=existing",
                             "--initial-cluster=" + list(join.peers()));
-            case StartMode.Resume _ -> List.of("--initial-cluster-state=existing");
+            case StartMode.Resume _, StartMode.Change _ ->
+                    List.of("--initial-cluster-state=existing");
         };
     }
 

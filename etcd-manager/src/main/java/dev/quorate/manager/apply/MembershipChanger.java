@@ -156,6 +156,7 @@ public final class MembershipChanger {
             case PromoteLearner promote -> new MembershipChange.Promote(promote.id());
             case RemoveMember remove -> new MembershipChange.Remove(remove.id());
             case MoveLeader move -> new MembershipChange.MoveLeader(move.to());
+            case PlanStep.SetDowngrade downgrade -> new MembershipChange.Downgrade(downgrade.to());
             case PlanStep.PrepareHost _,
                     PlanStep.PrepareHostForRestore _,
                     PlanStep.InstallRestoredData _,
@@ -172,7 +173,11 @@ public final class MembershipChanger {
 
     private static StepOutcome outcome(String cluster, PlanStep step, ChangeOutcome outcome) {
         return switch (outcome) {
-            case ChangeOutcome.Done(var member) -> new Applied(Map.of("member", member.toString()));
+            case ChangeOutcome.Done(var member) ->
+                    new Applied(
+                            member.equals(MemberId.NONE)
+                                    ? Map.of()
+                                    : Map.of("member", member.toString()));
             case ChangeOutcome.Refused(var kind, var _)
                     when kind == Refusal.MEMBER_NOT_FOUND && step instanceof RemoveMember ->
                     new Applied(Map.of());

@@ -12,6 +12,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.AddLearner;
 import dev.quorate.manager.plan.model.PlanStep.InstallRestoredData;
@@ -42,6 +43,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// Executes one step without making decisions or waiting. Steps are idempotent.
 ///
@@ -54,7 +56,7 @@ public record StepExecutor(
         MembershipChanger membership,
         Host hosts,
         MemberCertificates certificates,
-        EtcdBinaries binaries,
+        StartBinaries startBinaries,
         Optional<RestoredData> restoredData,
         InstantSource clock)
         implements StepRunner {
@@ -70,6 +72,14 @@ public record StepExecutor(
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
     private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
+    private static final String QUOTA = "quota";
+    private static final String FLAG = "--";
+
+    /// Selects the binaries for a start. They differ between members during an upgrade.
+    public interface StartBinaries {
+        EtcdBinaries of(StartMember step, ClusterView seen)
+                throws IOException, InterruptedException;
+    }
 
     /// Checks the lock immediately before each side effect. This process may have been suspended
     /// long enough to lose the lock since the step was decided.
@@ -136,7 +146,7 @@ public record StepExecutor(
             }
             case PlanStep.DatabaseStep _ ->
                     throw new IllegalArgumentException(step + " needs a DatabaseMaintainer");
-            case AddLearner _, PromoteLearner _, MoveLeader _ ->
+            case AddLearner _, PromoteLearner _, PlanStep.SetDowngrade _, MoveLeader _ ->
                     membership.change(spec.name(), step, seen, permission);
         };
     }
@@ -277,13 +287,20 @@ public record StepExecutor(
                                 .formatted(unaware.get(), step.member()));
             }
         }
+        var binaries = startBinaries.of(step, seen);
+        var settings =
+                new MemberSettings(
+                        binaries.version(),
+                        step.mode() instanceof StartMode.Change(var changed)
+                                ? changed.etcd()
+                                : spec.etcd());
         var order =
                 new LaunchSpec(
                         binaries.version(),
                         binaries.etcd(),
                         binaries.digest(EtcdBinary.ETCD).hex(),
                         MemberFlags.of(
-                                spec,
+                                settings.applyTo(spec),
                                 host,
                                 step.member(),
                                 step.mode(),
@@ -298,7 +315,28 @@ public record StepExecutor(
             binaries.verified(EtcdBinary.ETCD);
             throw refused;
         }
-        return new Applied(Map.of(VERSION, binaries.version().toString()));
+        var evidence =
+                new HashMap<>(
+                        Map.of(
+                                VERSION,
+                                binaries.version().toString(),
+                                QUOTA,
+                                Long.toString(settings.etcd().quotaBytes())));
+        settings.etcd().flags().forEach((name, value) -> evidence.put(FLAG + name, value));
+        return new Applied(evidence);
+    }
+
+    /// Returns the spec's etcd settings from the evidence of a start, if it has them.
+    public static Optional<ClusterSpec.EtcdSettings> startedWith(Map<String, String> evidence) {
+        var flags =
+                evidence.entrySet().stream()
+                        .filter(entry -> entry.getKey().startsWith(FLAG))
+                        .collect(
+                                Collectors.toMap(
+                                        entry -> entry.getKey().substring(FLAG.length()),
+                                        Map.Entry::getValue));
+        return Optional.ofNullable(evidence.get(QUOTA))
+                .map(quota -> new ClusterSpec.EtcdSettings(Long.parseLong(quota), flags));
     }
 
     /// Returns the identity record, or empty if there is none or the disk hangs.

@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.MemberCertificates;
+import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
@@ -34,7 +35,6 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
-import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -291,9 +291,8 @@ public final class Cluster implements AutoCloseable {
         return context.spec();
     }
 
-    /// Returns the etcd version with which a member was last started, if the journal has one.
-    public Optional<EtcdVersion> startedEtcd() throws IOException {
-        return JournalSummary.of(state.journal().operations()).started();
+    public MemberVersions memberVersions() throws IOException {
+        return context.memberVersions();
     }
 
     /// Returns whether any step has been attempted.
@@ -379,7 +378,10 @@ public final class Cluster implements AutoCloseable {
         }
         requireManaged();
         var seen = state.appliedIndexes();
-        var view = context.observer(wanted, true).observe(wanted, owner(), ProbeTimeout.NORMAL);
+        var observer = context.observer(intent, wanted, true);
+        var view =
+                ClusterContext.withVersion(
+                        intent, observer, observer.observe(wanted, owner(), ProbeTimeout.NORMAL));
         var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
         var steps =
                 intent instanceof Intent.Start ? preview.steps() : preview.steps().subList(0, 0);
@@ -430,6 +432,7 @@ public final class Cluster implements AutoCloseable {
                     PlanStep.StartMember _,
                     PlanStep.StopMember _,
                     PlanStep.AddLearner _,
+                    PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
@@ -467,7 +470,7 @@ public final class Cluster implements AutoCloseable {
     /// Runs an operation, or resumes it if it was interrupted.
     ///
     /// @param lock the [Role#OPERATION] lock, taken before the spec was changed
-    /// @param binaries the binaries of the version in the spec
+    /// @param binaries the binaries for every member that is started
     /// @param restoredData the restored data; empty for other operations
     public OperationReport run(
             Request request,
@@ -476,7 +479,7 @@ public final class Cluster implements AutoCloseable {
             Optional<RestoredData> restoredData,
             OperationListener listener)
             throws IOException, InterruptedException {
-        return context().run(request, lock, binaries, restoredData, listener);
+        return context().run(request, lock, _ -> binaries, restoredData, listener);
     }
 
     /// Runs or resumes a defragmentation, which is the only operation on an external cluster. It

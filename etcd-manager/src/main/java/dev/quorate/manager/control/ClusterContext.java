@@ -8,6 +8,7 @@ import dev.quorate.manager.apply.DatabaseMaintainer;
 import dev.quorate.manager.apply.IdentityTemplate;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberFlags;
+import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.apply.StepExecutor;
@@ -26,7 +27,6 @@ import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
-import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
@@ -55,6 +55,7 @@ public record ClusterContext(
         FanOut fanOut,
         MemberCertificates certificates,
         Clock clock) {
+
     /// Provides the current spec and the manager's identity.
     public interface Subject {
         ClusterSpec spec() throws IOException;
@@ -94,6 +95,25 @@ public record ClusterContext(
                 fanOut,
                 (host, member) -> MemberFlags.running(spec, host, member, certificates),
                 this::recordedClusterId);
+    }
+
+    /// Returns an observer that reports drift from the settings that the intent asks for.
+    Observer observer(Intent intent, ClusterSpec spec, boolean retry) {
+        return observer(
+                intent instanceof Intent.Rollout rollout ? rollout.to().applyTo(spec) : spec,
+                retry);
+    }
+
+    /// Adds the cluster version to a view if the intent needs it.
+    static ClusterView withVersion(Intent intent, Observer observer, ClusterView view)
+            throws InterruptedException {
+        return intent instanceof Intent.Rollout rollout && rollout.upgrade()
+                ? observer.withClusterVersion(view, ProbeTimeout.NORMAL)
+                : view;
+    }
+
+    MemberVersions memberVersions() throws IOException {
+        return JournalSummary.of(state.journal().operations()).rollouts().versions();
     }
 
     /// Returns etcd's cluster ID according to the journal, or empty if that is unreadable or has
@@ -152,12 +172,12 @@ public record ClusterContext(
     /// Runs an operation, or resumes it if it was interrupted.
     ///
     /// @param lock the [Role#OPERATION] lock, taken before the spec was changed
-    /// @param binaries the binaries of the version in the spec
+    /// @param binaries provides the version that each member is started with
     /// @param restoredData the restored data; empty for other operations
     public OperationReport run(
             Request request,
             HeldLock lock,
-            EtcdBinaries binaries,
+            ClusterReconciler.Binaries binaries,
             Optional<RestoredData> restoredData,
             OperationListener listener)
             throws IOException, InterruptedException {
@@ -166,7 +186,7 @@ public record ClusterContext(
         var indexes = new TreeMap<>(state.appliedIndexes());
         var historyBuilder = historyBuilder(indexes);
         var owner = owner();
-        var observer = observer(spec, false);
+        var observer = observer(request.intent(), spec, false);
         var probeTimeout = new ProbeTimeout(request.intent());
         var steady = clock.steady();
         var begun = steady.instant();
@@ -175,7 +195,12 @@ public record ClusterContext(
             return runner(
                             spec,
                             () -> {
-                                var view = observer.observe(spec, owner, probeTimeout.deadline());
+                                var view =
+                                        withVersion(
+                                                request.intent(),
+                                                observer,
+                                                observer.observe(
+                                                        spec, owner, probeTimeout.deadline()));
                                 probeTimeout.observe(view);
                                 mergeAppliedIndexes(indexes, view);
                                 return view;
@@ -289,7 +314,7 @@ public record ClusterContext(
             OperationRunner.ViewSupplier views,
             RunControl turn,
             HeldLock lock,
-            EtcdBinaries binaries,
+            ClusterReconciler.Binaries binaries,
             Optional<RestoredData> restoredData,
             Clock steady,
             OperationListener listener)
@@ -304,7 +329,14 @@ public record ClusterContext(
                         new MembershipChanger(etcd),
                         hosts.fenced(lock),
                         certificates,
-                        binaries,
+                        (start, seen) ->
+                                binaries.of(
+                                        start.mode()
+                                                        instanceof
+                                                        PlanStep.StartMode.Change(var settings)
+                                                ? settings.version()
+                                                : memberVersions()
+                                                        .toStart(start.member(), spec, seen)),
                         restoredData,
                         clock),
                 subject.hook(spec),
@@ -331,6 +363,7 @@ public record ClusterContext(
                     Intent.Promote _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.Rollout _,
                     Intent.RotateCa _,
                     Intent.Defragment _,
                     Intent.MoveLeader _,
@@ -404,6 +437,7 @@ public record ClusterContext(
                             Intent.Start _,
                             Intent.Stop _,
                             Intent.Restart _,
+                            Intent.Rollout _,
                             Intent.RotateCa _,
                             Intent.Defragment _,
                             Intent.MoveLeader _ ->

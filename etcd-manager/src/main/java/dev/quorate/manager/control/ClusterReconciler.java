@@ -148,11 +148,10 @@ public final class ClusterReconciler implements ClusterMonitor {
             return pollInterval.untilNext(true, watch.clusters());
         }
         readJournal();
-        var written = cluster.spec();
-        var spec = withRunningVersion(written);
+        var spec = cluster.spec();
         var view = observe(spec, Observer.Purpose.MONITOR);
         readJournal();
-        var result = decide(written, spec, view);
+        var result = decide(spec, view);
         var decision = result.next();
         var healthy = decision instanceof Converged;
         degradedSince = healthy ? null : orNow(degradedSince);
@@ -278,26 +277,6 @@ public final class ClusterReconciler implements ClusterMonitor {
         }
     }
 
-    /// Returns the spec with the version that the members were last started with. Editing the file
-    /// must not change the version: an older etcd cannot start from their data, and a newer one
-    /// would change it irreversibly.
-    private ClusterSpec withRunningVersion(ClusterSpec written) {
-        return journal.started().map(written::withVersion).orElse(written);
-    }
-
-    /// Decides the next action. If there is none, also reports a version that was changed in the
-    /// spec file.
-    private PlanResult decide(ClusterSpec written, ClusterSpec spec, ClusterView view)
-            throws IOException {
-        var result = decide(spec, view);
-        if (written.equals(spec)) {
-            return result;
-        }
-        var other = decide(written, view);
-        var acts = result.next() instanceof Proceed || other.next() instanceof Proceed;
-        return new PlanResult(acts ? result.next() : other.next(), other.outstanding());
-    }
-
     private PlanResult decide(ClusterSpec spec, ClusterView view) throws IOException {
         var now = clock.instant();
         // An election gets its full timeout, even if the cluster has been degraded for days.
@@ -326,7 +305,8 @@ public final class ClusterReconciler implements ClusterMonitor {
 
     private Duration act(ClusterSpec spec, Decision decision, Optional<Operation> resumed)
             throws IOException, InterruptedException {
-        var etcdBinaries = binaries.of(spec.version());
+        // Installing binaries can take long, so it is done before taking the lock.
+        var _ = binaries.of(journal.rollouts().versions().highest(spec));
         var holder = interrupted.holder();
         if (holder.isPresent()) {
             return waitForLock(holder.get());
@@ -340,7 +320,7 @@ public final class ClusterReconciler implements ClusterMonitor {
                 events.acting(request.command(), clock.instant());
             }
             var wanted = resumed.flatMap(Operation::members).map(spec::withMembers).orElse(spec);
-            var ended = run(spec, wanted, request, lock, etcdBinaries);
+            var ended = run(spec, wanted, request, lock);
             interrupted.resumed();
             // Do not report the cluster as healthy yet. The next round may find other problems.
             if (ended.end().filter(end -> !(end instanceof Converged)).isPresent()) {
@@ -359,7 +339,7 @@ public final class ClusterReconciler implements ClusterMonitor {
 
     /// Returns whether the spec or the journal has changed since the decision.
     private boolean outdated(ClusterSpec decidedFor) throws IOException {
-        return !withRunningVersion(cluster.spec()).equals(decidedFor)
+        return !cluster.spec().equals(decidedFor)
                 || !cluster.state().journal().stamp().equals(journalStamp);
     }
 
@@ -403,12 +383,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     }
 
     /// @param wanted the spec with the requested number of voters
-    private Outcome run(
-            ClusterSpec spec,
-            ClusterSpec wanted,
-            Request request,
-            HeldLock lock,
-            EtcdBinaries etcdBinaries)
+    private Outcome run(ClusterSpec spec, ClusterSpec wanted, Request request, HeldLock lock)
             throws IOException, InterruptedException {
         var opened = cluster.open(request, wanted, lock);
         readJournal();
@@ -419,7 +394,7 @@ public final class ClusterReconciler implements ClusterMonitor {
                         () -> observe(spec, Observer.Purpose.CHANGE),
                         runControl(lock, request.intent(), steady),
                         lock,
-                        etcdBinaries,
+                        binaries,
                         Optional.empty(),
                         steady,
                         new LoggingOperationListener(cluster.name()));

@@ -66,6 +66,7 @@ record HistoryBuilder(
                 appliedIndexes,
                 folded.namesUsed(),
                 incarnation,
-                folded.remediation(conditions, suspensions));
+                folded.remediation(conditions, suspensions),
+                folded.rollouts().turn());
     }
 }

@@ -95,6 +95,7 @@ final class InterruptedOperations {
                     Intent.Start _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.Rollout _,
                     Intent.RotateCa _,
                     Intent.Defragment _,
                     Intent.MoveLeader _,

@@ -1,17 +1,15 @@
 package dev.quorate.manager.control;
 
 import dev.quorate.manager.apply.MembershipChanger;
-import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.apply.RolloutHistory;
 import dev.quorate.manager.plan.model.ClusterHistory.Join;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.AddLearner;
 import dev.quorate.manager.plan.model.PlanStep.PrepareHost;
-import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.RemediationState;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
-import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
@@ -33,7 +31,7 @@ final class JournalSummary {
     private final List<Integer> numbersAskedFor;
     private final RemediationHistory remediation;
     private int initialNumberMax;
-    private Optional<EtcdVersion> started = Optional.empty();
+    private RolloutHistory rollouts = new RolloutHistory();
 
     private JournalSummary(
             List<JoinRequest> joins,
@@ -65,6 +63,8 @@ final class JournalSummary {
             entries.forEach(summary::add);
             if (operation.planned()) {
                 summary.remediation.add(operation.intent(), entries);
+                summary.rollouts.add(operation.intent(), entries);
+                summary.rollouts.endRun();
             }
         }
         return summary;
@@ -97,7 +97,8 @@ final class JournalSummary {
                         new ArrayList<>(numbersAskedFor),
                         remediation.copy(),
                         initialNumberMax);
-        summary.started = started;
+        summary.rollouts = rollouts.copy();
+        summary.rollouts.add(intent, written);
         written.forEach(summary::add);
         summary.remediation.add(intent, written);
         return summary;
@@ -109,7 +110,6 @@ final class JournalSummary {
                 .ifPresent(step -> {
                     join(entry, step);
                     name(entry, step);
-                    start(entry, step);
                 });
     }
 
@@ -180,15 +180,6 @@ final class JournalSummary {
         }
     }
 
-    private void start(JournalEntry entry, PlanStep step) {
-        if (step instanceof StartMember && entry.type() == Type.DONE) {
-            started =
-                    Optional.ofNullable(entry.evidence().get(StepExecutor.VERSION))
-                            .flatMap(EtcdVersion::reported)
-                            .or(() -> started);
-        }
-    }
-
     /// Returns the numeric suffix of a member name, or 0 if it has none.
     private static int numberOf(String member) {
         var number = 0;
@@ -218,9 +209,8 @@ final class JournalSummary {
         return max;
     }
 
-    /// Returns the etcd version with which a member was last started, if the journal has one.
-    Optional<EtcdVersion> started() {
-        return started;
+    RolloutHistory rollouts() {
+        return rollouts;
     }
 
     RemediationState remediation(

@@ -147,6 +147,7 @@ final class RemediationHistory {
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
                     PlanStep.DatabaseStep _,
+                    PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _,
                     PlanStep.PrepareHostForRestore _,
                     PlanStep.InstallRestoredData _ -> {}

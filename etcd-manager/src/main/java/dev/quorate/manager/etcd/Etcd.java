@@ -1,10 +1,13 @@
 package dev.quorate.manager.etcd;
 
+import dev.quorate.manager.spec.value.ClusterVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.Optional;
 
 /// A client for etcd's cluster and maintenance APIs. Each call goes only to the given endpoint and
 /// has a deadline.
@@ -48,6 +51,13 @@ public interface Etcd extends AutoCloseable {
     void maintain(Endpoint endpoint, Maintenance request, Duration deadline)
             throws EtcdException, InterruptedException;
 
+    /// Reads the cluster version as one member of a managed cluster knows it.
+    default ClusterVersion clusterVersion(Endpoint endpoint, Duration deadline)
+            throws EtcdException, InterruptedException {
+        throw new EtcdException(
+                EtcdException.Kind.UNSUPPORTED, "this client cannot read the cluster version");
+    }
+
     @Override
     void close();
 
@@ -73,6 +83,11 @@ public interface Etcd extends AutoCloseable {
         record Promote(MemberId learner) implements MembershipChange {}
 
         record MoveLeader(MemberId target) implements MembershipChange {}
+
+        /// Allows members of the previous minor version.
+        ///
+        /// @param target empty to cancel the downgrade
+        record Downgrade(Optional<EtcdVersion> target) implements MembershipChange {}
     }
 
     /// The outcome of a [MembershipChange].

@@ -1,5 +1,6 @@
 package dev.quorate.manager.host;
 
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
@@ -47,6 +48,18 @@ public interface Hosts extends Host, AutoCloseable {
 
     /// Deletes the data that [#stageData] has transferred, if it was not installed.
     default void discardStaged(HostSpec host) throws IOException {}
+
+    /// Makes sure that the host has this etcd, so that a later start does not have to transfer it.
+    default void install(HostSpec host, EtcdBinaries binaries)
+            throws IOException, InterruptedException {}
+
+    /// Runs `etcdutl check v2store` on the data directory. It only reads, so the member may be
+    /// running.
+    ///
+    /// @param binaries etcd 3.5.32 or a later 3.5 release
+    /// @return the tool's error; empty if the member has no v2 data
+    Optional<String> checkV2Store(HostSpec host, EtcdBinaries binaries)
+            throws IOException, InterruptedException;
 
     /// Releases the connections. Members keep running.
     @Override

@@ -1,6 +1,7 @@
 package dev.quorate.manager.host;
 
 import dev.quorate.certs.MemberFiles;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.HostPath;
 
@@ -103,6 +104,18 @@ public record RoutedHosts(Hosts local, Hosts servers) implements Hosts {
     @Override
     public void discardStaged(HostSpec host) throws IOException {
         of(host).discardStaged(host);
+    }
+
+    @Override
+    public void install(HostSpec host, EtcdBinaries binaries)
+            throws IOException, InterruptedException {
+        of(host).install(host, binaries);
+    }
+
+    @Override
+    public Optional<String> checkV2Store(HostSpec host, EtcdBinaries binaries)
+            throws IOException, InterruptedException {
+        return of(host).checkV2Store(host, binaries);
     }
 
     @Override

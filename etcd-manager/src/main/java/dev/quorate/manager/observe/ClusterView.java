@@ -4,6 +4,7 @@ import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
@@ -24,12 +25,14 @@ import java.util.stream.Stream;
 /// @param members the members with their hosts, in the order of the member list; derived from the
 ///   other components and cached
 /// @param endpoints the probed URLs of an external cluster, which has no hosts
+/// @param version observed only for an upgrade; empty unless every responding voter reported it
 public record ClusterView(
         Instant at,
         Optional<Membership> membership,
         List<HostView> hosts,
         List<MemberView> members,
-        List<EndpointView> endpoints) {
+        List<EndpointView> endpoints,
+        Optional<ClusterVersion> version) {
     public ClusterView {
         hosts = List.copyOf(hosts);
         members = List.copyOf(members);
@@ -38,6 +41,19 @@ public record ClusterView(
 
     public ClusterView(Instant at, Optional<Membership> membership, List<HostView> hosts) {
         this(at, membership, hosts, members(membership, hosts), List.of());
+    }
+
+    public ClusterView(
+            Instant at,
+            Optional<Membership> membership,
+            List<HostView> hosts,
+            List<MemberView> members,
+            List<EndpointView> endpoints) {
+        this(at, membership, hosts, members, endpoints, Optional.empty());
+    }
+
+    public ClusterView withVersion(Optional<ClusterVersion> other) {
+        return new ClusterView(at, membership, hosts, members, endpoints, other);
     }
 
     private static List<MemberView> members(Optional<Membership> membership, List<HostView> hosts) {

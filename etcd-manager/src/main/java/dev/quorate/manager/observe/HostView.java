@@ -1,6 +1,7 @@
 package dev.quorate.manager.observe;
 
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
@@ -235,6 +236,19 @@ public record HostView(
         return probe instanceof ProbeResult.NoResponse(var reason)
                 ? Optional.of(reason)
                 : Optional.empty();
+    }
+
+    /// Returns the etcd version that the member reports.
+    public Optional<EtcdVersion> version() {
+        return answered().flatMap(status -> EtcdVersion.reported(status.version()));
+    }
+
+    /// Returns the drift of the command line, which a restart resolves, without that of the systemd
+    /// unit.
+    public List<String> flagDrift() {
+        return diagnostics.drift().stream()
+                .filter(difference -> difference.startsWith("--"))
+                .toList();
     }
 
     public Optional<ProbeResult.Answered> answered() {

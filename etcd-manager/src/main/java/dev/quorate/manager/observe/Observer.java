@@ -23,6 +23,7 @@ import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.slf4j.Logger;
@@ -689,6 +690,23 @@ public final class Observer {
                 member.peerUrls(),
                 member.clientUrls(),
                 member.learner());
+    }
+
+    /// Adds the cluster version, which is too expensive for every observation.
+    public ClusterView withClusterVersion(ClusterView view, Duration deadline)
+            throws InterruptedException {
+        var reports = new ArrayList<ClusterVersion>();
+        try {
+            for (var voter : view.voters()) {
+                if (voter.answered().isPresent()) {
+                    reports.add(etcd.etcd().clusterVersion(voter.endpoint(), deadline));
+                }
+            }
+        } catch (EtcdException silent) {
+            LOG.debug("cannot get the cluster version", silent);
+            return view;
+        }
+        return view.withVersion(reports.stream().reduce(ClusterVersion::and));
     }
 
     public static Endpoint endpoint(HostSpec host) {

@@ -6,7 +6,6 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.MemberView.State;
-import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
@@ -276,13 +275,10 @@ record DegradedConditions(PlanContext context) {
             return Optional.empty();
         }
         var differences = new ArrayList<String>();
-        var wanted = context.spec().version().toString();
-        host.answered()
-                .map(Answered::version)
-                .filter(version -> !version.isEmpty() && !version.equals(wanted))
-                .ifPresent(version ->
-                        differences.add(
-                                "etcd version is %s, expected %s".formatted(version, wanted)));
+        var wanted = context.spec().version();
+        var other = host.version().filter(version -> !version.equals(wanted));
+        other.ifPresent(version ->
+                differences.add("etcd version is %s, expected %s".formatted(version, wanted)));
         differences.addAll(host.diagnostics().drift());
         if (differences.isEmpty()) {
             return Optional.empty();
@@ -293,24 +289,9 @@ record DegradedConditions(PlanContext context) {
                         ErrorCode.DRIFT,
                         "%s differs from the spec: %s"
                                 .formatted(member, String.join("; ", differences)),
-                        versionChangeRemedy()
-                                .orElse(
-                                        "quorate member restart %s -c %s  # or change the spec to match"
-                                                .formatted(member, context.spec().name()))));
-    }
-
-    /// Returns the remedy for a changed version in the spec, which is assumed if no member runs
-    /// that version.
-    private Optional<String> versionChangeRemedy() {
-        var wanted = context.spec().version().toString();
-        var run =
-                context.view().voters().stream()
-                        .flatMap(seen -> seen.answered().stream())
-                        .map(Answered::version)
-                        .filter(version -> !version.isEmpty())
-                        .toList();
-        return run.isEmpty() || run.contains(wanted)
-                ? Optional.empty()
-                : Optional.of(VersionChangeGuard.remedy(context.spec(), run.getFirst()));
+                        other.isPresent()
+                                ? UpgradePath.command(context.spec().name(), wanted)
+                                : "quorate member restart %s -c %s  # or change the spec to match"
+                                        .formatted(member, context.spec().name())));
     }
 }

@@ -12,10 +12,12 @@ import dev.quorate.manager.plan.model.Intent.Remove;
 import dev.quorate.manager.plan.model.Intent.Replace;
 import dev.quorate.manager.plan.model.PlanStep.AddLearner;
 import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Replaces, removes and adds voters until their number matches the spec and none is lost.
 ///
@@ -46,6 +48,7 @@ record MembershipPlanner(PlanContext context) {
                     Intent.Start _,
                     Intent.Stop _,
                     Intent.Restart _,
+                    Intent.Rollout _,
                     Intent.RotateCa _,
                     Intent.Destroy _ ->
                     Optional.empty();
@@ -148,7 +151,7 @@ record MembershipPlanner(PlanContext context) {
                 && !target.healthy()
                 && context.view().voters().size() >= 4
                 && !removalHelps()
-                && context.spec().version().addsLearnerWithAVoterDown();
+                && addsLearnerWithAVoterDown();
     }
 
     /// Returns whether removing a dead voter increases fault tolerance, as it does with an even
@@ -228,11 +231,19 @@ record MembershipPlanner(PlanContext context) {
                                 .formatted(name));
     }
 
+    /// Checks the running versions too, because they differ from the spec during an upgrade.
+    private boolean addsLearnerWithAVoterDown() {
+        return Stream.concat(
+                        Stream.of(context.spec().version()),
+                        context.view().hosts().stream().flatMap(host -> host.version().stream()))
+                .allMatch(EtcdVersion::addsLearnerWithAVoterDown);
+    }
+
     private boolean admitsAddition() {
         var quorum = context.view().quorum();
         return quorum.voters() >= 4
                 && quorum.healthy() >= (quorum.voters() + 1) / 2 + 1
-                && context.spec().version().addsLearnerWithAVoterDown();
+                && addsLearnerWithAVoterDown();
     }
 
     /// Adds a learner, unless too many have already failed on this host during the operation.

@@ -15,7 +15,9 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.AddLearner;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.RolloutTurn;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.ClusterVersion;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -43,15 +45,30 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
         var steps = new ArrayList<Proceed>();
         var seen = view;
         var known = history;
+        // The cluster version follows an upgrade once the planner waits for nothing else.
+        var target =
+                history.open().map(OpenOperation::intent).orElse(null)
+                                instanceof Intent.Rollout rollout
+                        ? Optional.of(ClusterVersion.of(rollout.to().version().minor()))
+                        : Optional.<ClusterVersion>empty();
         for (int round = 0; round < STEPS_MAX; round++) {
             switch (planner.decide(spec, seen, known, now)) {
                 case Proceed proceed -> {
                     steps.add(proceed);
+                    var turn = known.turn();
                     known = historyAfter(withDone(known, proceed.step()), seen, proceed.step());
-                    seen = StepSimulator.after(seen, proceed.step());
+                    known =
+                            known.withTurn(
+                                    RolloutTurn.after(turn, proceed.step(), proceed.reason()));
+                    var version =
+                            proceed.step() instanceof PlanStep.SetDowngrade
+                                    ? target
+                                    : seen.version();
+                    seen = StepSimulator.after(seen, proceed.step()).withVersion(version);
                 }
                 case Wait wait -> {
-                    var settled = StepSimulator.settled(seen);
+                    var settled = StepSimulator.settled(seen).withVersion(seen.version());
+                    settled = settled.equals(seen) ? settled.withVersion(target) : settled;
                     if (settled.equals(seen)) {
                         return new PlanPreview(steps, wait);
                     }
@@ -152,6 +169,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                     PlanStep.RecordMemberId _,
                     PlanStep.StopMember _,
                     PlanStep.PromoteLearner _,
+                    PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _,
                     PlanStep.DatabaseStep _,
                     PlanStep.EnterCaPhase _,

@@ -78,6 +78,8 @@ public final class Planner {
                     PlanResult.only(new CaRotationPlanner(context, rotate).decide());
             case Intent.Defragment defragment ->
                     PlanResult.only(new DefragPlanner(context, defragment).decide());
+            case Intent.Rollout rollout ->
+                    PlanResult.only(new RolloutPlanner(context, rollout).decide());
             case Start start -> PlanResult.only(new ProcessPlanner(context).start(start.hosts()));
             case Stop stop ->
                     PlanResult.only(

@@ -41,7 +41,12 @@ record QuorumGuard(String cluster, ClusterView view) {
         var after = after(step);
         var needsQuorum =
                 switch (step) {
-                    case AddLearner _, PromoteLearner _, RemoveMember _, MoveLeader _ -> true;
+                    case AddLearner _,
+                            PromoteLearner _,
+                            RemoveMember _,
+                            PlanStep.SetDowngrade _,
+                            MoveLeader _ ->
+                            true;
                     case StopMember stop -> quorumMayDependOn(stop.host());
                     case PrepareHost _,
                             PrepareHostForRestore _,
@@ -118,6 +123,7 @@ record QuorumGuard(String cluster, ClusterView view) {
                     StartMember _,
                     RecordMemberId _,
                     AddLearner _,
+                    PlanStep.SetDowngrade _,
                     MoveLeader _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,

@@ -88,6 +88,7 @@ record ReconcilePlanner(PlanContext context) {
                             Intent.Start _,
                             Intent.Stop _,
                             Intent.Restart _,
+                            Intent.Rollout _,
                             Intent.RotateCa _,
                             Intent.MoveLeader _,
                             Intent.Defragment _,

@@ -34,6 +34,7 @@ record SplitBrainCheck(PlanContext context) {
                     Intent.Remove _,
                     Intent.Promote _,
                     Intent.Restart _,
+                    Intent.Rollout _,
                     Intent.RotateCa _,
                     Intent.Defragment _,
                     Intent.MoveLeader _ ->

@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -127,6 +128,7 @@ public final class StepSimulator {
                                             : status);
             case PlanStep.DisarmAlarm _ ->
                     onAllAnswers(view, status -> withDatabase(status, status.dbSize(), List.of()));
+            case PlanStep.SetDowngrade _ -> view;
             case MoveLeader move -> onAllAnswers(view, status -> ledBy(status, move.to()));
         };
     }
@@ -218,7 +220,7 @@ public final class StepSimulator {
                         index,
                         index,
                         0,
-                        "",
+                        host.answered().map(Answered::version).orElse(""),
                         "",
                         0,
                         0,
@@ -233,7 +235,8 @@ public final class StepSimulator {
                 host.runningSince(),
                 host.data(),
                 Optional.empty(),
-                status);
+                status,
+                new HostView.Diagnostics(OptionalLong.empty(), "", host.flagDrift()));
     }
 
     private static ClusterView withLearner(ClusterView view, AddLearner add) {

@@ -241,12 +241,16 @@ public record ClusterSpec(
 
     /// Returns a copy with exactly these etcd flags.
     public ClusterSpec withFlags(Map<String, String> wanted) {
+        return withEtcd(new EtcdSettings(etcd.quotaBytes(), wanted));
+    }
+
+    public ClusterSpec withEtcd(EtcdSettings wanted) {
         return new ClusterSpec(
                 name,
                 version,
                 members,
                 hosts,
-                new EtcdSettings(etcd.quotaBytes(), wanted),
+                wanted,
                 tls,
                 replacement,
                 backup,

@@ -109,7 +109,7 @@ class StepExecutorTest {
                 new MembershipChanger(new Removing(Duration.ZERO)),
                 hosts,
                 MemberCertificates.from(pki),
-                binaries(),
+                (_, _) -> binaries(),
                 Optional.empty(),
                 InstantSource.system());
     }

@@ -185,7 +185,7 @@ class ClusterContextTest {
                     .run(
                             request(new Intent.Destroy()),
                             lock,
-                            binaries(directory),
+                            _ -> binaries(directory),
                             Optional.empty(),
                             OperationListener.none());
 

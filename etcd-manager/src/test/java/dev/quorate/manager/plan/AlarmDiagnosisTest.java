@@ -9,7 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.ErrorCode;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberCondition.Kind;
+import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.Shape;
 import dev.quorate.manager.plan.model.WatchedCluster;
@@ -32,6 +35,18 @@ class AlarmDiagnosisTest {
         assertThat(refusal.code()).isEqualTo(ErrorCode.NOSPACE);
         assertThat(refusal.problem()).contains("2 GiB", "no data is lost");
         assertThat(refusal.remedy()).isEqualTo("quorate cluster defrag -c c");
+    }
+
+    @Test
+    void refusesUpgradeButNotAChangeOfTheQuota() {
+        var full = alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "NOSPACE", 1, 2, 3);
+        var settings = MemberSettings.of(full.spec());
+        assertThat(full.decide(new Intent.Rollout(settings, settings, true, false)))
+                .isInstanceOfSatisfying(
+                        Decision.Refuse.class,
+                        refuse -> assertThat(refuse.code()).isEqualTo(ErrorCode.NOSPACE));
+        assertThat(full.decide(new Intent.Rollout(settings, settings, false, false)))
+                .isInstanceOf(Decision.Converged.class);
     }
 
     @Test

@@ -129,9 +129,7 @@ class DegradedConditionsTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
         assertThat(refusal.problem()).contains("etcd version is 3.6.16, expected 3.6.11");
-        assertThat(refusal.remedy())
-                .startsWith("set version: 3.6.16 in $QUORATE_HOME/clusters/c/cluster.yaml")
-                .doesNotContain("restart");
+        assertThat(refusal.remedy()).isEqualTo("quorate cluster upgrade 3.6.11 -c c");
     }
 
     @Test

@@ -1,11 +1,13 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.control.ClusterContext;
+import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.Role;
@@ -22,7 +24,7 @@ record CommandActor(
         World world,
         SimulatedProcess program,
         ClusterContext context,
-        EtcdBinaries binaries,
+        ClusterReconciler.Binaries binaries,
         Intent intent,
         UnaryOperator<ClusterSpec> change)
         implements Scheduler.ActorBody {
@@ -46,6 +48,9 @@ record CommandActor(
                                     binaries,
                                     Optional.empty(),
                                     OperationListener.none());
+            if (intent instanceof Intent.Rollout rollout) {
+                store(rollout.to());
+            }
             if (intent instanceof Intent.Create) {
                 world.stateDirectory()
                         .write(world.stateDirectory().record().in(ClusterRecord.State.ACTIVE));
@@ -54,8 +59,16 @@ record CommandActor(
         } catch (OperatorException refused) {
             world.log("%s: %s: %s", program.name(), refused.code(), refused.problem());
             world.refused(refused.code().name());
+            if (intent instanceof Intent.Rollout rollout
+                    && refused.code() == ErrorCode.ROLLOUT_REVERTED) {
+                store(rollout.from());
+            }
         } catch (IOException problem) {
             world.log("%s: %s", program.name(), String.valueOf(problem.getMessage()));
         }
+    }
+
+    private void store(MemberSettings settings) {
+        world.stateDirectory().write(program, settings.applyTo(world.stateDirectory().spec()));
     }
 }

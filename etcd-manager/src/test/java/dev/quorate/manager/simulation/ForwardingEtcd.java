@@ -6,6 +6,7 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.spec.value.ClusterVersion;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -34,6 +35,12 @@ class ForwardingEtcd implements Etcd {
     public ChangeOutcome change(Endpoint endpoint, MembershipChange change, Duration deadline)
             throws InterruptedException {
         return delegate.change(endpoint, change, deadline);
+    }
+
+    @Override
+    public ClusterVersion clusterVersion(Endpoint endpoint, Duration deadline)
+            throws EtcdException, InterruptedException {
+        return delegate.clusterVersion(endpoint, deadline);
     }
 
     @Override

@@ -116,6 +116,8 @@ final class MembershipInvariants {
                 changes++;
                 promoting(id.value(), truth, seen, operations.wanted(program));
             }
+            case MembershipChange.Downgrade _ ->
+                    operations.announced(program, PlanStep.SetDowngrade.class, "a downgrade");
             case MembershipChange.MoveLeader _ ->
                     operations.announced(
                             program, PlanStep.MoveLeader.class, "a leadership transfer");
@@ -279,6 +281,16 @@ final class MembershipInvariants {
         }
         var truth = world.quorumState();
         var seen = probedRecently(program) ? program.seen() : truth;
+        // Stopping a member that does not serve, to roll it back, takes nothing away.
+        if (operations.intent(program).filter(Intent.Rollout.class::isInstance).isPresent()
+                && seen.serving().contains(id)
+                && !seen.serving().containsAll(seen.voters())
+                && !truth.serving().containsAll(truth.voters())) {
+            throw new Violation(
+                    "one-member-at-a-time",
+                    "%s stops %s while another voter is down"
+                            .formatted(program.name(), running.get().name()));
+        }
         var harmless = !truth.hasQuorum() && !truth.serving().contains(id);
         // The operator has confirmed a plan that restarts the only voter.
         harmless |=

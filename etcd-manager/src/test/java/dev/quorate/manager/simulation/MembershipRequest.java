@@ -2,6 +2,7 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
+import dev.quorate.manager.etcd.Etcd.Refusal;
 import dev.quorate.manager.simulation.Entry.Change;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -27,6 +28,11 @@ record MembershipRequest(World world, String by, Machine machine, MembershipChan
             case MembershipChange.Remove(var id) -> remove(asked.get(), id.value());
             case MembershipChange.Promote(var id) -> promote(asked.get(), id.value());
             case MembershipChange.MoveLeader(var id) -> move(asked.get(), id.value());
+            case MembershipChange.Downgrade(var target) ->
+                    world.raft().serves(asked.get()) && world.versions().setDowngrade(target)
+                            ? new ChangeOutcome.Done(MemberId.NONE)
+                            : new ChangeOutcome.Refused(
+                                    Refusal.OTHER, "etcdserver: invalid downgrade");
         };
     }
 
@@ -121,7 +127,7 @@ record MembershipRequest(World world, String by, Machine machine, MembershipChan
 
     Optional<MemberId> subject() {
         return switch (change) {
-            case MembershipChange.AddLearner _ -> Optional.empty();
+            case MembershipChange.AddLearner _, MembershipChange.Downgrade _ -> Optional.empty();
             case MembershipChange.Remove(var id) -> Optional.of(id);
             case MembershipChange.Promote(var id) -> Optional.of(id);
             case MembershipChange.MoveLeader(var id) -> Optional.of(id);

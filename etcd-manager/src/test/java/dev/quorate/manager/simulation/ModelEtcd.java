@@ -10,6 +10,7 @@ import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
 import dev.quorate.manager.simulation.World.ActiveAlarm;
 import dev.quorate.manager.simulation.World.RequestFault;
+import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.OutputStream;
@@ -61,8 +62,8 @@ final class ModelEtcd implements Etcd {
                                 data.lastIndex(),
                                 data.appliedIndex(),
                                 data.revision(),
-                                world.version().toString(),
-                                "",
+                                world.versions().of(machine).toString(),
+                                world.versions().storageVersion(machine),
                                 size,
                                 size,
                                 world.alarms().stream().map(ActiveAlarm::describe).toList())),
@@ -211,6 +212,16 @@ final class ModelEtcd implements Etcd {
                                 RequestFault.Kind.DELAYED,
                                 Duration.ofNanos(world.network().clientLag(machine.index()))))
                 : Optional.empty();
+    }
+
+    @Override
+    public ClusterVersion clusterVersion(Endpoint endpoint, Duration deadline)
+            throws EtcdException {
+        program.enter();
+        if (answering(world.machineAt(endpoint), deadline, false).isEmpty()) {
+            throw new EtcdException(Kind.UNREACHABLE, endpoint + " does not answer");
+        }
+        return world.versions().cluster();
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.IdentityRecord.State;
+import dev.quorate.manager.host.MemberFailure.Cause;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.HostPath;
 
@@ -148,6 +149,10 @@ final class ModelHosts implements Host {
                     throw refused(ErrorCode.DATA_LOST, machine);
                 }
             }
+        }
+        if (!world.versions().start(machine, order)) {
+            machine.failToStart(Cause.CONFIG, "invalid value");
+            return;
         }
         var start = EtcdStartup.of(world, machine, order.arguments());
         world.invariants().beforeGuardedStart(machine, start);

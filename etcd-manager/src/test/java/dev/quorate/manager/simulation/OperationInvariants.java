@@ -129,6 +129,7 @@ final class OperationInvariants {
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
                     PlanStep.DatabaseStep _,
+                    PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _ ->
                     Optional.empty();
         };
@@ -251,7 +252,8 @@ final class OperationInvariants {
                 || intent instanceof Intent.RotateCa
                 || intent instanceof Intent.Start
                 || intent instanceof Intent.Stop
-                || intent instanceof Intent.Restart);
+                || intent instanceof Intent.Restart
+                || intent instanceof Intent.Rollout);
     }
 
     /// Returns the intent of a process that has a step in progress.

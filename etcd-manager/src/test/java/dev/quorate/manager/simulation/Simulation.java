@@ -9,6 +9,7 @@ import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -160,13 +161,7 @@ final class Simulation implements AutoCloseable {
         var program = new SimulatedProcess(world, "command-" + ++commands);
         commandProcesses.add(program);
         program.start(
-                new CommandActor(
-                        world,
-                        program,
-                        context(program),
-                        binaries(scenario.spec().version()),
-                        intent,
-                        change));
+                new CommandActor(world, program, context(program), this::binaries, intent, change));
     }
 
     /// Returns all running manager processes.
@@ -276,6 +271,15 @@ final class Simulation implements AutoCloseable {
                     JournalEntry.Type.DONE,
                     Optional.empty(),
                     Optional.of(
+                            new PlanStep.StartMember(
+                                    machine.name(),
+                                    memberName(machine.index() + 1),
+                                    new PlanStep.StartMode.Resume())));
+            note(
+                    id,
+                    JournalEntry.Type.DONE,
+                    Optional.empty(),
+                    Optional.of(
                             new dev.quorate.manager.plan.model.PlanStep.RecordMemberId(
                                     machine.name(),
                                     memberName(machine.index() + 1),
@@ -303,9 +307,14 @@ final class Simulation implements AutoCloseable {
                                 step,
                                 "",
                                 Map.of(
-                                        "person", "ann",
-                                        "command", "cluster create c",
-                                        "members", Integer.toString(scenario.spec().members()))));
+                                        "person",
+                                        "ann",
+                                        "version",
+                                        scenario.spec().version().toString(),
+                                        "command",
+                                        "cluster create c",
+                                        "members",
+                                        Integer.toString(scenario.spec().members()))));
     }
 
     /// Checks whether bootstrap has finished.

@@ -45,6 +45,7 @@ final class World {
     private final ReconfigurationRules rules;
     private final Invariants invariants = new Invariants(this);
     private final ModelStateDirectory stateDirectory;
+    private final ModelVersions versions;
     private final SplittableRandom random;
     private final SplittableRandom clients;
     private final BitSet acknowledged = new BitSet();
@@ -121,6 +122,7 @@ final class World {
         this.random = seeds.split();
         this.clients = seeds.split();
         this.rules = rules;
+        this.versions = new ModelVersions(this);
         for (var host : spec.hosts()) {
             var machine = new Machine(this, machines.size(), host);
             machines.add(machine);
@@ -181,6 +183,11 @@ final class World {
         return Optional.ofNullable(machineByPort.get(endpoint.port())).orElseThrow();
     }
 
+    ModelVersions versions() {
+        return versions;
+    }
+
+    /// Returns the version with which the cluster was created.
     EtcdVersion version() {
         return scenario.spec().version();
     }
@@ -250,6 +257,7 @@ final class World {
     /// Starts the periodic Raft heartbeat.
     void startHeartbeats() {
         raft.settle();
+        versions.monitor();
         timeline.backgroundAfter(CALM_TICK, this::startHeartbeats);
     }
 

@@ -22,6 +22,7 @@ import dev.quorate.manager.etcd.proto.MemberPromoteRequest;
 import dev.quorate.manager.etcd.proto.MemberRemoveRequest;
 import dev.quorate.manager.etcd.proto.MoveLeaderRequest;
 import dev.quorate.manager.etcd.proto.RangeRequest;
+import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import io.grpc.CallOptions;
@@ -37,9 +38,11 @@ import java.util.concurrent.TimeUnit;
 /// become ready, and are repeated only after a login.
 public final class GrpcEtcd implements Etcd {
     private final ChannelPool channels;
+    private final ClientCredentials credentials;
 
     public GrpcEtcd(ClientCredentials credentials) {
         this.channels = new ChannelPool(credentials);
+        this.credentials = credentials;
     }
 
     @Override
@@ -101,6 +104,8 @@ public final class GrpcEtcd implements Etcd {
             case MembershipChange.Remove(var member) -> "removing " + member;
             case MembershipChange.Promote(var learner) -> "promoting " + learner;
             case MembershipChange.MoveLeader(var target) -> "transferring leadership to " + target;
+            case MembershipChange.Downgrade(var target) ->
+                    target.isPresent() ? "enabling the downgrade" : "canceling the downgrade";
         };
     }
 
@@ -132,7 +137,17 @@ public final class GrpcEtcd implements Etcd {
                 connection.call(MaintenanceGrpc.getMoveLeaderMethod(), request, options);
                 yield target;
             }
+            case MembershipChange.Downgrade(var target) -> {
+                VersionCalls.downgrade(connection, target, options);
+                yield MemberId.NONE;
+            }
         };
+    }
+
+    @Override
+    public ClusterVersion clusterVersion(Endpoint endpoint, Duration deadline)
+            throws EtcdException, InterruptedException {
+        return VersionCalls.read(endpoint, channels.to(endpoint), credentials, deadline);
     }
 
     @Override

@@ -14,6 +14,9 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.WalReader;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.HostPath;
 
@@ -25,6 +28,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -308,6 +312,22 @@ public final class LocalHost implements Hosts {
 
     /// Uses `File`, which queries only this path. `FileStore` first reads the whole mount table,
     /// which is too slow for a periodic check.
+    @Override
+    public Optional<String> checkV2Store(HostSpec host, EtcdBinaries binaries)
+            throws IOException, InterruptedException {
+        var command =
+                List.of(
+                        binaries.verified(EtcdBinary.ETCDUTL).toString(),
+                        "check",
+                        "v2store",
+                        "--data-dir",
+                        host.dataDir().text());
+        var result =
+                new ExternalCommand(command, binaries.directory(), Map.of())
+                        .run(Duration.ofMinutes(2));
+        return result.succeeded() ? Optional.empty() : Optional.of(result.lastLine());
+    }
+
     private static long freeBytes(Path dataDir) {
         for (var path = dataDir; path != null; path = path.getParent()) {
             if (Files.exists(path)) {

@@ -18,12 +18,14 @@ import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.RecordRules;
 import dev.quorate.manager.host.ssh.SshConnection.Result;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
@@ -166,7 +168,14 @@ public final class SshHost implements Hosts {
 
     @Override
     public void start(HostSpec host, LaunchSpec wanted) throws IOException, InterruptedException {
-        var launch = installBinary(host, wanted);
+        var etcd = installBinary(host, wanted.version(), wanted.binary(), wanted.binarySha256());
+        var launch =
+                new LaunchSpec(
+                        wanted.version(),
+                        Path.of(etcd.path()),
+                        etcd.digest(),
+                        wanted.arguments(),
+                        wanted.identity());
         var member = launch.identity().member();
         var call =
                 new ArrayList<>(
@@ -190,35 +199,59 @@ public final class SshHost implements Hosts {
         succeeded(host, "start " + member, result);
     }
 
-    /// Uploads etcd for the host's architecture, unless the host has it.
-    ///
-    /// @return the launch with the binary's path and digest on the host
-    private LaunchSpec installBinary(HostSpec host, LaunchSpec launch)
+    @Override
+    public void install(HostSpec host, EtcdBinaries binaries)
             throws IOException, InterruptedException {
-        var version = launch.version();
+        var _ =
+                installBinary(
+                        host,
+                        binaries.version(),
+                        binaries.etcd(),
+                        binaries.digest(EtcdBinary.ETCD).hex());
+    }
+
+    @Override
+    public Optional<String> checkV2Store(HostSpec host, EtcdBinaries binaries)
+            throws IOException, InterruptedException {
+        var tool =
+                installBinary(
+                        host,
+                        binaries.version(),
+                        binaries.verified(EtcdBinary.ETCDUTL),
+                        binaries.digest(EtcdBinary.ETCDUTL).hex());
+        return read(host, CHANGE_MAX, "check_v2store", tool.path()).lines().findFirst();
+    }
+
+    /// A program on a server.
+    private record Installed(String path, String digest) {}
+
+    /// Uploads a program of an etcd release for the host's architecture, unless the host has it.
+    ///
+    /// @param source the program for this machine, with its digest
+    private Installed installBinary(HostSpec host, EtcdVersion version, Path source, String digest)
+            throws IOException, InterruptedException {
+        var name = String.valueOf(source.getFileName());
         var found = read(host, READ_MAX, "binaries", ServerLayout.binaries(version));
         var platform = Platform.of("linux", found.lines().findFirst().orElse(""));
-        var source = launch.binary();
-        var digest = launch.binarySha256();
         if (!platform.equals(Machine.current().platform())) {
             var other =
                     new EtcdReleases(Machine.current(), Clock.systemUTC())
                             .obtain(version, platform, ReleaseProgress.SILENT);
-            source = other.verified(EtcdBinary.ETCD);
-            digest = other.digest(EtcdBinary.ETCD).hex();
+            var binary = EtcdBinary.named(name).orElseThrow();
+            source = other.verified(binary);
+            digest = other.digest(binary).hex();
         }
-        var target = ServerLayout.binary(version, digest);
+        var target = Path.of(ServerLayout.binary(version, digest)).resolveSibling(name).toString();
         if (!found.contains(digest + "  " + target)) {
             upload(
                     host,
-                    "install etcd " + version,
-                    Upload.of(source, "etcd"),
+                    "install %s %s".formatted(name, version),
+                    Upload.of(source, name),
                     "install_binary",
                     target,
-                    digest + "  etcd\n");
+                    digest + "  " + name + "\n");
         }
-        return new LaunchSpec(
-                version, Path.of(target), digest, launch.arguments(), launch.identity());
+        return new Installed(target, digest);
     }
 
     @Override

@@ -18,13 +18,15 @@ import java.util.stream.Stream;
 /// @param namesUsed the number of member names that this cluster has used
 /// @param incarnation identifies the create or restore that the running cluster descends from
 /// @param remediation the state that automatic repair depends on
+/// @param turn the member that an unfinished rollout stopped last
 public record ClusterHistory(
         Optional<OpenOperation> open,
         List<Join> joins,
         Map<MemberId, Long> appliedIndexes,
         int namesUsed,
         String incarnation,
-        RemediationState remediation) {
+        RemediationState remediation,
+        Optional<RolloutTurn> turn) {
     public ClusterHistory {
         joins = List.copyOf(joins);
         appliedIndexes = Map.copyOf(appliedIndexes);
@@ -39,6 +41,21 @@ public record ClusterHistory(
         this(open, joins, appliedIndexes, namesUsed, incarnation, RemediationState.NONE);
     }
 
+    public ClusterHistory(
+            Optional<OpenOperation> open,
+            List<Join> joins,
+            Map<MemberId, Long> appliedIndexes,
+            int namesUsed,
+            String incarnation,
+            RemediationState remediation) {
+        this(open, joins, appliedIndexes, namesUsed, incarnation, remediation, Optional.empty());
+    }
+
+    public ClusterHistory withTurn(Optional<RolloutTurn> other) {
+        return new ClusterHistory(
+                open, joins, appliedIndexes, namesUsed, incarnation, remediation, other);
+    }
+
     /// Returns a copy in which the daemon runs the open operation.
     public ClusterHistory unattended() {
         return new ClusterHistory(
@@ -47,11 +64,12 @@ public record ClusterHistory(
                 appliedIndexes,
                 namesUsed,
                 incarnation,
-                remediation);
+                remediation,
+                turn);
     }
 
     public ClusterHistory with(RemediationState other) {
-        return new ClusterHistory(open, joins, appliedIndexes, namesUsed, incarnation, other);
+        return new ClusterHistory(open, joins, appliedIndexes, namesUsed, incarnation, other, turn);
     }
 
     /// The operation being planned.

@@ -99,6 +99,15 @@ public sealed interface Intent {
     @JsonTypeName("RotateCa")
     record RotateCa(CaRotation.Phase first, boolean outage) implements Intent {}
 
+    /// Restarts the members one at a time with other settings.
+    ///
+    /// @param from the settings to roll a member back to
+    /// @param upgrade true to change the version, false to change the flags
+    /// @param outageAccepted whether the operator has accepted an outage, as with a single voter
+    @JsonTypeName("Rollout")
+    record Rollout(MemberSettings from, MemberSettings to, boolean upgrade, boolean outageAccepted)
+            implements Intent {}
+
     /// @param from the leader at the time of the request
     /// @param to empty for any healthy follower
     @JsonTypeName("MoveLeader")
@@ -132,6 +141,7 @@ public sealed interface Intent {
                     Start _,
                     Stop _,
                     Restart _,
+                    Rollout _,
                     RotateCa _,
                     MoveLeader _,
                     Defragment _,
@@ -149,6 +159,7 @@ public sealed interface Intent {
                     Start _,
                     Stop _,
                     Restart _,
+                    Rollout _,
                     RotateCa _,
                     MoveLeader _,
                     Defragment _,

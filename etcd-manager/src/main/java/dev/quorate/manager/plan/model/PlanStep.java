@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 
 import dev.quorate.certs.CaRotation;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
@@ -75,6 +76,12 @@ public sealed interface PlanStep {
     @JsonTypeName("DisarmAlarm")
     record DisarmAlarm() implements DatabaseStep {}
 
+    /// Enables a downgrade, which makes etcd lower the cluster version.
+    ///
+    /// @param to empty to cancel the downgrade
+    @JsonTypeName("SetDowngrade")
+    record SetDowngrade(Optional<EtcdVersion> to) implements PlanStep {}
+
     /// Moves a member's data and identity record into quarantine. Nothing is deleted.
     @JsonTypeName("QuarantineData")
     record QuarantineData(String host, String member, String reason) implements PlanStep {
@@ -113,6 +120,11 @@ public sealed interface PlanStep {
         /// A start from the member's existing data, which contains the member list.
         @JsonTypeName("Resume")
         record Resume() implements StartMode {}
+
+        /// Like [Resume], but with these settings instead of the member's version and the spec's
+        /// flags.
+        @JsonTypeName("Change")
+        record Change(MemberSettings settings) implements StartMode {}
     }
 
     /// One entry of `--initial-cluster`.
@@ -128,6 +140,7 @@ public sealed interface PlanStep {
                     StartMember _,
                     RecordMemberId _,
                     StopMember _,
+                    SetDowngrade _,
                     MoveLeader _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,
@@ -148,6 +161,12 @@ public sealed interface PlanStep {
                             .formatted(step.member(), step.host());
             case InstallRestoredData step ->
                     "install the restored data of %s on %s".formatted(step.member(), step.host());
+            case SetDowngrade step ->
+                    step.to()
+                            .map(to -> "enable the downgrade to etcd " + to)
+                            .orElse("cancel the downgrade");
+            case StartMember(var host, var member, StartMode.Change(var settings)) ->
+                    "start %s on %s with etcd %s".formatted(member, host, settings.version());
             case StartMember step -> "start %s on %s".formatted(step.member(), step.host());
             case RecordMemberId step ->
                     "record the member ID of %s (%s)".formatted(step.member(), step.id());
@@ -183,6 +202,12 @@ public sealed interface PlanStep {
             case PrepareHostForRestore step ->
                     "Prepared host %s for %s".formatted(step.host(), step.member());
             case InstallRestoredData step -> "Installed the restored data of " + step.member();
+            case SetDowngrade step ->
+                    step.to()
+                            .map(to -> "Enabled the downgrade to etcd " + to)
+                            .orElse("Canceled the downgrade");
+            case StartMember(_, var member, StartMode.Change(var settings)) ->
+                    "Started %s with etcd %s".formatted(member, settings.version());
             case StartMember step -> "Started " + step.member();
             case RecordMemberId step ->
                     "Member %s is healthy (ID %s)".formatted(step.member(), step.id());

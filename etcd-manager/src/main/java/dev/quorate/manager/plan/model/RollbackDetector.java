@@ -29,7 +29,7 @@ public final class RollbackDetector {
                 view.hosts().stream().map(host -> markRolledBack(host, seen, conditions)).toList();
         return hosts.equals(view.hosts())
                 ? view
-                : new ClusterView(view.at(), view.membership(), hosts);
+                : new ClusterView(view.at(), view.membership(), hosts).withVersion(view.version());
     }
 
     private static HostView markRolledBack(

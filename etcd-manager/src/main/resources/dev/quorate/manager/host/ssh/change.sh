@@ -101,8 +101,8 @@ install_binary() {
     fence
     directory "${1%/*}"
     receive "${1%/*}" "$2"
-    chmod 0755 "$incoming/etcd"
-    mv -fT "$incoming/etcd" "$1"
+    chmod 0755 "$incoming/${1##*/}"
+    mv -fT "$incoming/${1##*/}" "$1"
     durable "$1" "${1%/*}"
 }
 

@@ -60,7 +60,12 @@ log() {
 # Prints the architecture, and the digests of the binaries in the directory $1.
 binaries() {
     uname -m
-    sha256sum "$1"/*/etcd 2>/dev/null || true
+    sha256sum "$1"/*/etcd* 2>/dev/null || true
+}
+
+# Runs the etcdutl at $1, and prints its last line if it fails. It only reads, so the member may be running.
+check_v2store() {
+    output=$("$1" check v2store --data-dir "$data" 2>&1) || printf '%s\n' "${output:-no output}" | tail -n 1
 }
 
 quarantined() {

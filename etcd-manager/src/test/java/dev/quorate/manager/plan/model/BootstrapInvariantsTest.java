@@ -191,6 +191,7 @@ class BootstrapInvariantsTest {
                     PlanStep.PromoteLearner _,
                     PlanStep.RemoveMember _,
                     PlanStep.StopMember _,
+                    PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _,
                     PlanStep.EnterCaPhase _,
                     PlanStep.RenewCertificates _,

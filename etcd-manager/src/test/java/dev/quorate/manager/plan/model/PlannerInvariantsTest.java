@@ -298,6 +298,7 @@ class PlannerInvariantsTest {
                     assertThat(memberOn(view, host)).as(what).isEmpty();
                 }
             }
+            case PlanStep.SetDowngrade _ -> assertThat(healthy).as(what).isEqualTo(voters);
             case PlanStep.MoveLeader move ->
                     assertThat(serves(view.member(move.to()).orElseThrow())).as(what).isTrue();
             case PlanStep.RecordMemberId latch ->

@@ -1,0 +1,442 @@
+package dev.quorate.app.cluster;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.Errors;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.RestoreSuggestion;
+import dev.quorate.manager.plan.UpgradePath;
+import dev.quorate.manager.plan.model.Decision.Proceed;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Rollout;
+import dev.quorate.manager.plan.model.MemberSettings;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.release.install.KnownFlags;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
+import dev.quorate.manager.spec.value.EtcdFlag;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.FlagNames;
+import dev.quorate.manager.state.Journal.Operation;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Plans and applies changes of the etcd version and of etcd flags, which restart one member at a
+/// time.
+///
+/// A new version is stored in the spec first, so that status can tell that an upgrade is
+/// unfinished. New flags are stored last, so that the daemon never starts a member with untested
+/// flags.
+public record RolloutService(AppContext app) {
+    /// Room for two WAL segments. A member that falls behind also receives a copy of the database.
+    private static final long FREE_BYTES_MIN = 128L << 20;
+
+    /// Fewer voters cannot keep quorum while one restarts.
+    private static final int VOTERS_MIN = 3;
+
+    /// Plans an upgrade or a downgrade, or the rest of one.
+    ///
+    /// @param overrideReason present to accept an outage; see [MemberService#QUORUM_MARGIN]
+    public ChangePlan planUpgrade(
+            Cluster cluster,
+            EtcdVersion target,
+            Optional<String> overrideReason,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var spec = cluster.spec();
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var versions = versions(cluster, view);
+        // The last member may still fail after all have been started with the target.
+        var from = versions.stream().filter(version -> !version.equals(target)).findFirst();
+        var previous =
+                from.isPresent()
+                        ? from.get()
+                        : unfinished(cluster)
+                                .filter(last -> last.to().version().equals(target))
+                                .map(last -> last.from().version())
+                                .orElse(target);
+        var intent =
+                new Rollout(
+                        new MemberSettings(previous, spec.etcd()),
+                        new MemberSettings(target, spec.etcd()),
+                        true,
+                        overrideReason.isPresent());
+        var command =
+                "cluster upgrade %s -c %s%s"
+                        .formatted(
+                                target,
+                                cluster.name(),
+                                overrideReason
+                                        .map(reason ->
+                                                " --override %s --reason %s"
+                                                        .formatted(
+                                                                MemberService.QUORUM_MARGIN,
+                                                                ShellText.quoted(reason)))
+                                        .orElse(""));
+        var refusal =
+                versions.contains(target)
+                        ? Optional.<Refuse>empty()
+                        : mixed(cluster, versions, "change to etcd " + target)
+                                .or(() -> UpgradePath.check(spec, previous, target));
+        if (refusal.isEmpty()) {
+            refusal = removedFlags(spec, target, progress);
+        }
+        if (refusal.isEmpty() && from.isPresent()) {
+            refusal = lowDiskSpace(cluster, view);
+        }
+        return refusal.isPresent()
+                ? refused(cluster, intent, spec, command, refusal.get())
+                : new ChangeService(app).plan(cluster, intent, spec.withVersion(target), command);
+    }
+
+    /// Returns the versions that the members run or, if they are down, were last started with.
+    private static TreeSet<EtcdVersion> versions(Cluster cluster, ClusterView view)
+            throws IOException {
+        var started = cluster.memberVersions();
+        var versions = new TreeSet<EtcdVersion>();
+        for (var member : view.members()) {
+            member.host()
+                    .flatMap(HostView::version)
+                    .or(() -> Optional.ofNullable(started.byMember().get(member.member().name())))
+                    .ifPresent(versions::add);
+        }
+        return versions.isEmpty()
+                ? new TreeSet<>(List.of(started.highest(cluster.spec())))
+                : versions;
+    }
+
+    private static Optional<Rollout> unfinished(Cluster cluster) throws IOException {
+        return cluster.state().journal().operations().reversed().stream()
+                .filter(operation -> operation.planned() && operation.intent() instanceof Rollout)
+                .findFirst()
+                .filter(operation -> !operation.succeeded())
+                .map(Operation::intent)
+                .map(Rollout.class::cast);
+    }
+
+    private static Optional<Refuse> mixed(
+            Cluster cluster, TreeSet<EtcdVersion> versions, String action) {
+        return versions.size() == 1
+                ? Optional.empty()
+                : Optional.of(
+                        new Refuse(
+                                ErrorCode.UNFINISHED,
+                                "cannot %s while some members run etcd %s and others %s"
+                                        .formatted(action, versions.first(), versions.last()),
+                                "%s\n%s  # or move all members to the older version"
+                                        .formatted(
+                                                UpgradePath.command(
+                                                        cluster.name(), versions.last()),
+                                                UpgradePath.command(
+                                                        cluster.name(), versions.first()))));
+    }
+
+    /// Also finds the target's binaries, so that a version that does not exist fails here.
+    private Optional<Refuse> removedFlags(
+            ClusterSpec spec, EtcdVersion target, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var known =
+                new FlagNames(
+                        target, new KnownFlags(app.machine()).of(app.binaries(target, progress)));
+        var removed =
+                spec.etcd().flags().keySet().stream()
+                        .sorted()
+                        .map(EtcdFlag::new)
+                        .filter(flag -> !known.has(flag))
+                        .toList();
+        return removed.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new Refuse(
+                                ErrorCode.UPGRADE_UNSUPPORTED,
+                                "etcd %s does not support flags in the spec:%s"
+                                        .formatted(
+                                                target,
+                                                removed.stream()
+                                                        .map(flag ->
+                                                                "\n  %s: %s"
+                                                                        .formatted(
+                                                                                flag.name(),
+                                                                                known.remedyFor(
+                                                                                        flag)))
+                                                        .collect(Collectors.joining())),
+                                "quorate cluster apply -f FILE -c %s  # after changing spec.etcd.flags in FILE\n%s"
+                                        .formatted(
+                                                spec.name(),
+                                                UpgradePath.command(spec.name(), target))));
+    }
+
+    private static Optional<Refuse> lowDiskSpace(Cluster cluster, ClusterView view)
+            throws IOException, InterruptedException {
+        for (var host : memberHosts(view)) {
+            var needed = FREE_BYTES_MIN + host.answered().map(status -> status.dbSize()).orElse(0L);
+            var free =
+                    cluster.hosts()
+                            .inspect(host.spec(), AppContext.PROBE_TIMEOUT)
+                            .map(facts -> facts.freeBytes())
+                            .orElse(-1L);
+            if (free >= 0 && free < needed) {
+                return Optional.of(
+                        new Refuse(
+                                ErrorCode.UPGRADE_UNSUPPORTED,
+                                "cannot change the etcd version: %s on host %s has %s free, and needs %s"
+                                        .formatted(
+                                                host.spec().dataDir(),
+                                                host.name(),
+                                                Text.size(free),
+                                                Text.size(needed)),
+                                "free disk space, then run the same command again\nquorate member quarantine list -c %s  # quarantined data uses space"
+                                        .formatted(cluster.name())));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static List<HostView> memberHosts(ClusterView view) {
+        return view.voters().stream()
+                .flatMap(voter -> voter.host().stream())
+                .filter(HostView::reachable)
+                .toList();
+    }
+
+    private static ChangePlan refused(
+            Cluster cluster, Rollout intent, ClusterSpec current, String command, Refuse refusal) {
+        return new ChangePlan(
+                cluster,
+                intent,
+                current,
+                current,
+                command,
+                new PlanPreview(List.of(), refusal),
+                Optional.empty());
+    }
+
+    /// Puts a rollout of the flags before the steps of `cluster apply`, if members run with other
+    /// flags.
+    ///
+    /// Without changed flags in a file, repairing the cluster comes first. Without quorum, the new
+    /// flags may be the repair.
+    ChangePlan withFlags(ChangePlan apply, String command)
+            throws IOException, InterruptedException {
+        var cluster = apply.cluster();
+        var desired = apply.desired();
+        var changed = !desired.etcd().equals(apply.current().etcd());
+        if (apply.preview().steps().isEmpty() && apply.preview().end() instanceof Refuse) {
+            return apply;
+        }
+        var view = cluster.observe(desired, AppContext.PROBE_TIMEOUT);
+        var drifted =
+                memberHosts(view).stream().filter(host -> !host.flagDrift().isEmpty()).findFirst();
+        if (drifted.isEmpty() || view.voters().size() < VOTERS_MIN || !view.quorum().held()) {
+            return apply;
+        }
+        var versions = versions(cluster, view);
+        if (!changed
+                && (versions.size() > 1
+                        || !view.members().stream().allMatch(MemberView::healthy))) {
+            return apply;
+        }
+        var previous =
+                changed
+                        ? apply.current().etcd()
+                        : lastStarted(cluster, drifted.get()).orElse(desired.etcd());
+        var intent =
+                new Rollout(
+                        new MemberSettings(versions.first(), previous),
+                        new MemberSettings(versions.first(), desired.etcd()),
+                        false,
+                        false);
+        var mixed = mixed(cluster, versions, "change etcd flags");
+        if (mixed.isPresent()) {
+            return refused(cluster, intent, apply.current(), command, mixed.get());
+        }
+        var plan = new ChangeService(app).plan(cluster, intent, desired, command);
+        if (plan.preview().end() instanceof Refuse) {
+            return plan;
+        }
+        // The rollout starts the member whose turn was interrupted.
+        var rest =
+                apply.preview().steps().stream()
+                        .dropWhile(next -> next.step() instanceof PlanStep.StartMember);
+        var preview =
+                new PlanPreview(
+                        Stream.concat(plan.preview().steps().stream(), rest).toList(),
+                        apply.preview().end());
+        return new ChangePlan(
+                cluster,
+                intent,
+                apply.current(),
+                desired,
+                command,
+                preview,
+                plan.unfinishedDestroy());
+    }
+
+    /// Finds the flags that a member was started with, which the stored spec lacks if it was edited
+    /// in place.
+    private static Optional<EtcdSettings> lastStarted(Cluster cluster, HostView host)
+            throws IOException {
+        var member = host.identity().map(DataOwner::member).orElse("");
+        return cluster.state().journal().operations().stream()
+                .flatMap(operation -> operation.entries().stream())
+                .filter(entry ->
+                        entry.step().orElse(null) instanceof PlanStep.StartMember start
+                                && start.member().equals(member))
+                .flatMap(entry -> StepExecutor.startedWith(entry.evidence()).stream())
+                .reduce((_, later) -> later);
+    }
+
+    /// Carries out a plan whose intent is a rollout.
+    ChangeResult apply(
+            ChangePlan plan,
+            Rollout rollout,
+            Timeouts timeouts,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var cluster = plan.cluster();
+        var steps = plan.preview().steps().stream().map(Proceed::step).toList();
+        // Nothing may delay the start of a member whose turn was interrupted.
+        if (rollout.upgrade()
+                && !steps.isEmpty()
+                && !(steps.getFirst() instanceof PlanStep.StartMember)) {
+            prepare(cluster, rollout, progress);
+            backUp(cluster, timeouts, caller, progress);
+        }
+        var changes = new ChangeService(app);
+        var request =
+                new Cluster.Request(rollout, plan.command(), caller.user(), timeouts.operation());
+        var result =
+                changes.run(
+                        cluster,
+                        request,
+                        plan.current(),
+                        plan.desired().withEtcd(plan.current().etcd()),
+                        timeouts.lock(),
+                        progress);
+        if (!rollout.upgrade()) {
+            var reconcile =
+                    new Cluster.Request(
+                            new Intent.Reconcile(),
+                            "cluster apply -c " + cluster.name(),
+                            caller.user(),
+                            timeouts.operation());
+            return result.followedBy(
+                    changes.run(
+                            cluster,
+                            reconcile,
+                            cluster.spec(),
+                            cluster.spec(),
+                            timeouts.lock(),
+                            progress));
+        }
+        if (!rollout.from().equals(rollout.to())) {
+            try {
+                // A restore uses the etcd version of its snapshot.
+                backUp(cluster, timeouts, caller, progress);
+            } catch (OperatorException | IOException failed) {
+                progress.note(
+                        "warning: there is no backup with the new version yet: "
+                                + Errors.toOperatorException(failed).problem());
+                progress.note("next:  quorate backup now -c " + cluster.name());
+            }
+        }
+        return result;
+    }
+
+    /// Installs both versions on every member's host, so that neither a turn nor a rollback depends
+    /// on a transfer.
+    private void prepare(Cluster cluster, Rollout rollout, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var from = app.binaries(rollout.from().version(), progress);
+        var to = app.binaries(rollout.to().version(), progress);
+        from.verify();
+        to.verify();
+        var hosts = memberHosts(cluster.observe(AppContext.PROBE_TIMEOUT));
+        for (var host : hosts) {
+            try (var _ = progress.task("Preparing host " + host.name())) {
+                if (from.version().minor() == 5
+                        && to.version().minor() == 6
+                        && !"write-only-skip-check"
+                                .equals(rollout.to().etcd().flags().get("v2-deprecation"))) {
+                    var problem = cluster.hosts().checkV2Store(host.spec(), from);
+                    if (problem.isPresent()) {
+                        throw new OperatorException(
+                                Failure.REFUSED,
+                                ErrorCode.UPGRADE_UNSUPPORTED,
+                                "etcd 3.6 cannot start with v2 data, and `etcdutl check v2store` failed on host %s: %s"
+                                        .formatted(host.name(), Text.printable(problem.get())),
+                                "No member was changed.",
+                                RestoreSuggestion.latest(cluster.spec())
+                                        + "  # a restore keeps only v3 data");
+                    }
+                }
+                cluster.hosts().install(host.spec(), from);
+                cluster.hosts().install(host.spec(), to);
+            }
+        }
+        progress.note(
+                "  ✔ Installed etcd %s on %s"
+                        .formatted(to.version(), Text.count(hosts.size(), "host")));
+    }
+
+    private void backUp(
+            Cluster cluster, Timeouts timeouts, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var scope = BackupScope.openForWriting(app, cluster.name(), Optional.empty())) {
+            var created =
+                    new BackupService(app, scope).create(caller, timeouts.operation(), progress);
+            created.warnings().forEach(warning -> progress.note("warning: " + warning));
+            progress.note("  ✔ Created and verified backup " + created.backup().id());
+        }
+    }
+
+    /// Puts the stored spec back if the rollout was rolled back or never began. The caller holds
+    /// the lock.
+    ///
+    /// @param before the spec that was stored before the command
+    /// @return the error to report
+    static OperatorException failed(
+            Cluster cluster, Rollout rollout, ClusterSpec before, OperatorException failure)
+            throws IOException {
+        if (failure.code() == ErrorCode.ROLLOUT_REVERTED) {
+            cluster.write(rollout.from().applyTo(before));
+            var undo =
+                    rollout.upgrade()
+                            ? UpgradePath.command(cluster.name(), rollout.from().version())
+                            : "quorate cluster apply -c " + cluster.name();
+            return new OperatorException(
+                    Failure.FAILED,
+                    failure.code(),
+                    failure.problem(),
+                    "The previous spec is stored again. No further member was restarted.",
+                    "%s\n%s  # also rolls back members that were restarted earlier"
+                            .formatted(failure.remedy(), undo));
+        }
+        if (failure.unchanged().equals("Nothing was changed.")
+                && failure.code() != ErrorCode.LOCK_LOST) {
+            cluster.write(before);
+        }
+        return failure;
+    }
+}

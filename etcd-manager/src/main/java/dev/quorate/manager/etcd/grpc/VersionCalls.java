@@ -1,0 +1,117 @@
+package dev.quorate.manager.etcd.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
+import com.google.protobuf.UnknownFieldSet;
+
+import dev.quorate.certs.Tls;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
+import dev.quorate.manager.etcd.proto.StatusRequest;
+import dev.quorate.manager.spec.value.ClusterVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusException;
+import io.grpc.protobuf.ProtoUtils;
+
+import java.io.IOException;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+import javax.net.ssl.HttpsURLConnection;
+
+/// Reads and lowers the cluster version of a managed cluster.
+final class VersionCalls {
+    private static final int BODY_BYTES_MAX = 4_096;
+    private static final Pattern CLUSTER = Pattern.compile("\"etcdcluster\":\"3\\.(\\d{1,4})\\.");
+
+    /// `DowngradeRequest` has two fields: the action (1) and the version (2). The response is not
+    /// needed.
+    private static final MethodDescriptor<Empty, Empty> DOWNGRADE =
+            MethodDescriptor.newBuilder(
+                            ProtoUtils.marshaller(Empty.getDefaultInstance()),
+                            ProtoUtils.marshaller(Empty.getDefaultInstance()))
+                    .setType(MethodDescriptor.MethodType.UNARY)
+                    .setFullMethodName(MaintenanceGrpc.SERVICE_NAME + "/Downgrade")
+                    .build();
+
+    private static final int ENABLE = 1;
+    private static final int CANCEL = 2;
+
+    private VersionCalls() {}
+
+    static ClusterVersion read(
+            Endpoint endpoint,
+            Connection connection,
+            ClientCredentials credentials,
+            Duration deadline)
+            throws EtcdException, InterruptedException {
+        try {
+            var status =
+                    connection.call(
+                            MaintenanceGrpc.getStatusMethod(),
+                            StatusRequest.getDefaultInstance(),
+                            GrpcEtcd.within(deadline));
+            var cluster = clusterMinor(endpoint, credentials, deadline);
+            var storage =
+                    EtcdVersion.reported(status.getStorageVersion())
+                            .map(EtcdVersion::minor)
+                            .orElse(cluster);
+            return new ClusterVersion(storage, storage, status.getDowngradeInfo().getEnabled())
+                    .and(ClusterVersion.of(cluster));
+        } catch (StatusException e) {
+            throw GrpcFailures.of(endpoint, "status", deadline, e);
+        } catch (IOException e) {
+            throw new EtcdException(
+                    EtcdException.Kind.OTHER,
+                    "cannot read the cluster version from %s: %s"
+                            .formatted(endpoint, e.getMessage()),
+                    e);
+        }
+    }
+
+    /// Uses HTTP, because no gRPC call returns the cluster version.
+    private static int clusterMinor(
+            Endpoint endpoint, ClientCredentials credentials, Duration deadline)
+            throws IOException {
+        var client = credentials.client().orElseThrow();
+        var request =
+                (HttpsURLConnection)
+                        URI.create("https://" + endpoint + "/version")
+                                .toURL()
+                                .openConnection(Proxy.NO_PROXY);
+        request.setSSLSocketFactory(
+                Tls.socketFactory(
+                        credentials.caFile().orElseThrow(), client.certFile(), client.keyFile()));
+        request.setConnectTimeout((int) deadline.toMillis());
+        request.setReadTimeout((int) deadline.toMillis());
+        request.setRequestProperty("Connection", "close");
+        try (var in = request.getInputStream()) {
+            var body = new String(in.readNBytes(BODY_BYTES_MAX), StandardCharsets.UTF_8);
+            var found = CLUSTER.matcher(body);
+            if (!found.find()) {
+                throw new IOException(body);
+            }
+            return Integer.parseInt(found.group(1));
+        }
+    }
+
+    /// @param target empty to cancel the downgrade
+    static void downgrade(Connection connection, Optional<EtcdVersion> target, CallOptions options)
+            throws StatusException, InterruptedException {
+        var version = target.map(to -> to.major() + "." + to.minor()).orElse("");
+        var fields =
+                UnknownFieldSet.newBuilder()
+                        .mergeVarintField(1, target.isPresent() ? ENABLE : CANCEL)
+                        .mergeLengthDelimitedField(2, ByteString.copyFromUtf8(version));
+        connection.call(
+                DOWNGRADE, Empty.newBuilder().setUnknownFields(fields.build()).build(), options);
+    }
+}

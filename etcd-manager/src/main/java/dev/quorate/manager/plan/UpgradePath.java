@@ -1,0 +1,84 @@
+package dev.quorate.manager.plan;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Knows which version changes etcd supports in one rolling restart, according to its upgrade
+/// guides.
+public final class UpgradePath {
+    /// The oldest patch of a minor version from which the next one may be reached. 3.4 has no such
+    /// limit.
+    private static final List<EtcdVersion> FLOORS =
+            List.of(new EtcdVersion(3, 5, 32), new EtcdVersion(3, 6, 11));
+
+    /// etcd has no online downgrade to an older minor version than this.
+    private static final int DOWNGRADE_MINOR_MIN = 5;
+
+    private UpgradePath() {}
+
+    /// Refuses a change that needs several upgrades, and lists them.
+    public static Optional<Refuse> check(ClusterSpec spec, EtcdVersion from, EtcdVersion to) {
+        var problem = "cannot change etcd from %s to %s: ".formatted(from, to);
+        if (to.minor() < Math.min(from.minor(), DOWNGRADE_MINOR_MIN)) {
+            return Optional.of(
+                    new Refuse(
+                            ErrorCode.UPGRADE_UNSUPPORTED,
+                            problem + "etcd has no online downgrade to 3.4",
+                            "quorate backup list -c %s  # then restore a backup from before the upgrade"
+                                    .formatted(spec.name())));
+        }
+        var floor =
+                FLOORS.stream()
+                        .filter(oldest ->
+                                oldest.minor() == from.minor()
+                                        && to.minor() > from.minor()
+                                        && from.compareTo(oldest) < 0)
+                        .findFirst();
+        var chain = new ArrayList<EtcdVersion>();
+        floor.ifPresent(_ -> chain.add(from.newestKnownPatch()));
+        var direction = Integer.signum(to.minor() - from.minor());
+        for (var minor = from.minor() + direction; minor != to.minor(); minor += direction) {
+            chain.add(new EtcdVersion(from.major(), minor, 0).newestKnownPatch());
+        }
+        chain.add(to);
+        return chain.size() == 1
+                ? Optional.empty()
+                : Optional.of(
+                        new Refuse(
+                                ErrorCode.UPGRADE_UNSUPPORTED,
+                                problem
+                                        + floor.map(oldest ->
+                                                        "the next minor version requires "
+                                                                + oldest
+                                                                + " or later")
+                                                .orElse(
+                                                        "etcd moves by one minor version at a"
+                                                                + " time"),
+                                chain.stream()
+                                        .map(version -> command(spec.name(), version))
+                                        .collect(Collectors.joining("\n"))));
+    }
+
+    /// Refuses to apply a spec with a version that no member has.
+    ///
+    /// @param file the file with that spec
+    public static Refuse notByApplying(ClusterSpec spec, EtcdVersion running, Object file) {
+        return new Refuse(
+                ErrorCode.SPEC_NOT_APPLICABLE,
+                "cannot change the etcd version by applying a spec: the cluster has %s, but %s sets %s"
+                        .formatted(running, file, spec.version()),
+                "%s\nor set version: %s in %s"
+                        .formatted(command(spec.name(), spec.version()), running, file));
+    }
+
+    public static String command(String cluster, EtcdVersion version) {
+        return "quorate cluster upgrade %s -c %s".formatted(version, cluster);
+    }
+}
