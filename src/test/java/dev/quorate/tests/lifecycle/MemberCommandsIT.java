@@ -103,7 +103,15 @@ class MemberCommandsIT {
                                 .replaceFirst("quota: \\S+", "quota: 3GiB"));
 
         var applied =
-                quorate.run("cluster", "apply", "-c", NAME, "-f", changed.toString(), "--yes")
+                quorate.run(
+                                "cluster",
+                                "apply",
+                                "-c",
+                                NAME,
+                                "-f",
+                                changed.toString(),
+                                "--confirm",
+                                NAME)
                         .expect(0);
         assertThat(applied.out()).contains("3/3 members healthy");
         assertThat(applied.err()).contains("expected 3221225472", "Stopped single-1");

@@ -147,8 +147,15 @@ final class World {
         return raft;
     }
 
+    /// Returns the checks of the leader's etcd version, which changes in an upgrade.
     ReconfigurationRules rules() {
-        return rules;
+        return raft.members().stream()
+                .filter(Member::leads)
+                .findFirst()
+                .map(leader -> versions.of(leader.machine()))
+                .filter(running -> !running.equals(version()))
+                .map(ReconfigurationRules::new)
+                .orElse(rules);
     }
 
     Invariants invariants() {
