@@ -33,8 +33,18 @@ class InPlaceIT {
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void restoresAndUndoesWhileClientsStayConnected() throws Exception {
-        var cluster = quorate.create("dev", 3, VERSION);
+    void restoresAndUndoesOneMemberWhileClientsStayConnected() throws Exception {
+        restoreAndUndo(1);
+    }
+
+    @Test
+    @Tag("full")
+    void restoresAndUndoesThreeMembersWhileClientsStayConnected() throws Exception {
+        restoreAndUndo(3);
+    }
+
+    private void restoreAndUndo(int members) throws Exception {
+        var cluster = quorate.create("dev", members, VERSION);
         var endpoints = cluster.endpoints();
         var first = endpoints.getFirst();
         long good = put(cluster, first, "config", "good");
@@ -46,7 +56,10 @@ class InPlaceIT {
         quorate.run(words(restore + " --yes")).expectRefusal(7, "--confirm dev");
         quorate.run(words(restore + " --no-bump")).expect(2);
         assertThat(quorate.succeed(words(restore + " --dry-run")).err())
-                .containsSubsequence("stop dev-3", "quarantine the data of dev-1", "start dev-4");
+                .containsSubsequence(
+                        "stop dev-" + members,
+                        "quarantine the data of dev-1",
+                        "start dev-" + (members + 1));
 
         try (var writer = RecordingWriter.to(cluster)) {
             var watcher = watch(cluster, first, good);
@@ -82,8 +95,9 @@ class InPlaceIT {
         }
         assertThat(cluster.status().toString()).doesNotContain("outside Quorate");
         assertThat(ManagedCluster.each(cluster.status(), "name"))
-                .containsExactly("dev-7", "dev-8", "dev-9");
-        assertThat(quorate.memberProcesses()).hasSize(3);
+                .hasSize(members)
+                .endsWith("dev-" + 3 * members);
+        assertThat(quorate.memberProcesses()).hasSize(members);
         assertThat(cluster.directory().resolve("scratch")).isEmptyDirectory();
     }
 

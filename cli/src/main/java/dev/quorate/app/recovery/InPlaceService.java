@@ -30,6 +30,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -137,17 +138,13 @@ public final class InPlaceService implements Closeable {
     /// Plans `restore undo`. The quarantined data of the old members has every write that they
     /// acknowledged, including those after the saved backup.
     public InPlacePlan planUndo() throws IOException, InterruptedException {
-        var last =
-                record.inPlace()
-                        .orElseThrow(() ->
-                                new OperatorException(
-                                        Failure.REFUSED,
-                                        ErrorCode.NOTHING_TO_UNDO,
-                                        "cluster \"%s\" has never been restored in place"
-                                                .formatted(cluster.name()),
-                                        UNCHANGED,
-                                        "quorate backup window -c %s  # shows the points that can be restored"
-                                                .formatted(cluster.name())));
+        if (record.inPlace().isEmpty()) {
+            throw refused(
+                    ErrorCode.NOTHING_TO_UNDO,
+                    "cluster \"%s\" has never been restored in place".formatted(cluster.name()),
+                    "quorate backup window -c %1$s  # shows the points that can be restored");
+        }
+        var last = record.inPlace().get();
         var view = observe();
         return resumes(UNDO, view)
                 ? resumption()
@@ -192,38 +189,39 @@ public final class InPlaceService implements Closeable {
         return view;
     }
 
-    private static void refuseIf(Optional<Refuse> refusal) {
-        refusal.ifPresent(refuse -> {
+    private static void refuseIf(Optional<? extends Decision> decision) {
+        if (decision.orElse(null) instanceof Refuse refuse) {
             throw new OperatorException(
                     Failure.REFUSED, refuse.code(), refuse.problem(), UNCHANGED, refuse.remedy());
-        });
+        }
+    }
+
+    /// @param remedy has `%1$s` for the cluster's name
+    private OperatorException refused(ErrorCode code, String problem, String remedy) {
+        return new OperatorException(
+                Failure.REFUSED, code, problem, UNCHANGED, remedy.formatted(cluster.name()));
     }
 
     private void requireNoQuorum(ClusterView view) {
         if (QuorumStarter.hasQuorum(view)) {
-            refuseIf(
-                    Optional.of(
-                            new Refuse(
-                                    ErrorCode.QUORUM_EXISTS,
-                                    "cluster \"%s\" has quorum, so there is nothing to recover"
-                                            .formatted(cluster.name()),
-                                    "quorate cluster status -c %1$s  # shows how to repair the other members\nquorate restore plan -c %1$s --to-time now-15m  # if the data is wrong"
-                                            .formatted(cluster.name()))));
+            throw refused(
+                    ErrorCode.QUORUM_EXISTS,
+                    "cluster \"%s\" has quorum, so there is nothing to recover"
+                            .formatted(cluster.name()),
+                    "quorate cluster status -c %1$s  # shows how to repair the other members\n"
+                        + "quorate restore plan -c %1$s --to-time now-15m  # if the data is wrong");
         }
     }
 
     /// The same request resumes, unless the operator gives up one of the new members' hosts.
     private boolean resumes(String request, ClusterView view) throws IOException {
-        return InPlaceRestorer.resumable(cluster)
-                && record.inPlace()
-                        .filter(last -> last.request().equals(request))
-                        .filter(last ->
-                                last.placements().stream()
-                                        .allMatch(at ->
-                                                view.host(at.host())
-                                                        .filter(HostView::reachable)
-                                                        .isPresent()))
-                        .isPresent();
+        if (!InPlaceRestorer.resumable(cluster)) {
+            return false;
+        }
+        var last = record.inPlace().orElseThrow();
+        var hosts = last.placements().stream().flatMap(at -> view.host(at.host()).stream());
+        return last.request().equals(request)
+                && hosts.filter(HostView::reachable).count() == last.placements().size();
     }
 
     private InPlacePlan resumption() throws IOException, InterruptedException {
@@ -252,64 +250,44 @@ public final class InPlaceService implements Closeable {
     }
 
     private Intent.Restore intent(ClusterView view) throws IOException {
-        requireFenceable(
-                view,
-                options.skipUnreachable()
-                        ? view.hosts().stream().map(HostView::name).toList()
-                        : List.of());
-        var used = new ArrayList<String>();
-        used.add(
-                cluster.name()
-                        + "-"
-                        + cluster.history(new Intent.Repair(), cluster.state().appliedIndexes())
-                                .namesUsed());
+        if (!options.skipUnreachable()) {
+            requireFenceable(view, List.of());
+        }
+        var history = cluster.history(new Intent.Repair(), cluster.state().appliedIndexes());
+        var used = new ArrayList<>(List.of(cluster.name() + "-" + history.namesUsed()));
         record.inPlace().ifPresent(last -> last.placements().forEach(at -> used.add(at.member())));
         var placements = new InPlaceHosts(spec, view).placements(used);
         if (placements.isEmpty()) {
-            refuseIf(
-                    Optional.of(
-                            new Refuse(
-                                    ErrorCode.NO_FREE_HOST,
-                                    "cannot restore in place: no host of the cluster is reachable"
-                                            + " and usable",
-                                    "quorate cluster status -c %1$s\nquorate restore plan -c %1$s --latest  # to restore into a new cluster on other hosts"
-                                            .formatted(cluster.name()))));
+            throw refused(
+                    ErrorCode.NO_FREE_HOST,
+                    "cannot restore in place: no host of the cluster is reachable and usable",
+                    "quorate cluster status -c %1$s\n"
+                            + "quorate restore plan -c %1$s --latest  # to restore on other hosts");
         }
         return new Intent.Restore(app.clusters().incarnation(cluster.name()), placements);
     }
 
     private void requireFenceable(ClusterView view, List<String> accepted) {
-        var hosts =
-                new InPlaceHosts(spec, view)
-                        .unfenced().stream()
-                                .filter(host -> !accepted.contains(host.name()))
-                                .map(host ->
-                                        "%s (%s)"
-                                                .formatted(
-                                                        host.name(),
-                                                        host.reachable()
-                                                                ? "its member has no identity"
-                                                                        + " record"
-                                                                : host.inspectionError()))
-                                .collect(Collectors.joining(", "));
+        var hosts = new ArrayList<String>();
+        for (var host : new InPlaceHosts(spec, view).unfenced()) {
+            if (!accepted.contains(host.name())) {
+                var cause = host.reachable() ? "no identity record" : host.inspectionError();
+                hosts.add("%s (%s)".formatted(host.name(), cause));
+            }
+        }
         if (!hosts.isEmpty()) {
-            refuseIf(
-                    Optional.of(
-                            new Refuse(
-                                    ErrorCode.HOST_UNREACHABLE,
-                                    "cannot stop the members on these hosts, which could keep"
-                                            + " serving the old data: "
-                                            + hosts,
-                                    "quorate host check -c %s\nquorate %s%s  # only if these hosts are off or cut off from clients"
-                                            .formatted(
-                                                    cluster.name(),
-                                                    options.command(),
-                                                    options.skipUnreachable()
-                                                            ? ""
-                                                            : " --override %s --reason lost"
-                                                                    .formatted(
-                                                                            ClusterService
-                                                                                    .UNREACHABLE_HOSTS)))));
+            var override =
+                    " --override %s --reason lost".formatted(ClusterService.UNREACHABLE_HOSTS);
+            var again = options.command() + (options.skipUnreachable() ? "" : override);
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.HOST_UNREACHABLE,
+                    "cannot stop the members on these hosts, which could keep serving the old data:"
+                            + " "
+                            + String.join(", ", hosts),
+                    UNCHANGED,
+                    "quorate host check -c %s\nquorate %s".formatted(cluster.name(), again)
+                            + "  # only if these hosts are off or cut off from clients");
         }
     }
 
@@ -432,7 +410,7 @@ public final class InPlaceService implements Closeable {
             throws IOException {
         var members = work.intent().placements();
         var preview = PlanPreview.ofInPlace(spec, view, work.intent());
-        refuseIf(preview.end() instanceof Refuse refuse ? Optional.of(refuse) : Optional.empty());
+        refuseIf(Optional.of(preview.end()));
         var unfenced =
                 new InPlaceHosts(spec, view).unfenced().stream().map(HostView::name).toList();
         if (!unfenced.isEmpty()) {
@@ -538,27 +516,10 @@ public final class InPlaceService implements Closeable {
                         .flatMap(last -> last.previous().backup())
                         .filter(id -> !saved.equals(Optional.of(id)));
         // Without a backup in the new lineage, --latest would mean the data that was just replaced.
-        var _ =
-                withBackups(
-                        "cannot back up the restored cluster",
-                        backups -> {
-                            var id =
-                                    backups.create(
-                                                    options.caller(),
-                                                    options.timeouts().operation(),
-                                                    progress)
-                                            .backup()
-                                            .id();
-                            if (replaced.isPresent()
-                                    && backups.scope().catalog().backups().stream()
-                                            .anyMatch(backup ->
-                                                    backup.id()
-                                                            .toString()
-                                                            .equals(replaced.get()))) {
-                                backups.release(replaced.get());
-                            }
-                            return id;
-                        });
+        withBackups("cannot back up the restored cluster", this::backUp);
+        if (replaced.isPresent()) {
+            withBackups("cannot release the hold", backups -> backups.release(replaced.get()).id());
+        }
         var verified = report.verification();
         return new InPlaceResult(
                 cluster.name(),
@@ -594,10 +555,7 @@ public final class InPlaceService implements Closeable {
                 requireNoQuorum(view);
             }
             requireFenceable(view, plan.unreachableHosts());
-            refuseIf(
-                    PlanPreview.ofInPlace(spec, view, work.intent()).end() instanceof Refuse refuse
-                            ? Optional.of(refuse)
-                            : Optional.empty());
+            refuseIf(Optional.of(PlanPreview.ofInPlace(spec, view, work.intent()).end()));
             var saved =
                     !restoring() && QuorumStarter.hasQuorum(view)
                             ? save()
@@ -632,19 +590,19 @@ public final class InPlaceService implements Closeable {
         return withBackups(
                 "cannot save the current state, so an undo depends on the quarantined data",
                 backups -> {
-                    var id =
-                            backups.create(
-                                            options.caller(),
-                                            options.timeouts().operation(),
-                                            progress)
-                                    .backup()
-                                    .id();
+                    var id = backUp(backups);
                     backups.hold(id, "the state before an in-place restore");
                     progress.note(
                             "Saved the current state as backup %s, which is held until the next in-place restore"
                                     .formatted(id));
                     return id;
                 });
+    }
+
+    private String backUp(BackupService backups) throws IOException, InterruptedException {
+        return backups.create(options.caller(), options.timeouts().operation(), progress)
+                .backup()
+                .id();
     }
 
     private interface BackupAction {

@@ -176,30 +176,22 @@ record RecoverySources(
                                     end.isEmpty()
                                             || backup.manifest().revision() > end.get().last())
                             .findFirst();
-            return saved.map(backup ->
-                            RecoverySource.usable(
-                                    RecoverySource.BACKUP,
-                                    location,
-                                    backup.manifest().revision(),
-                                    new Point(
-                                            new RestoreTarget.Snapshot(backup.id().toString()),
-                                            backup.lineage())))
-                    .or(() ->
-                            end.map(range ->
-                                    RecoverySource.usable(
-                                            RecoverySource.BACKUP,
-                                            location,
-                                            range.last(),
-                                            new Point(
-                                                    new RestoreTarget.Revision(
-                                                            range.last(),
-                                                            Optional.of(range.lineage())),
-                                                    range.lineage()))))
-                    .orElseGet(() ->
-                            RecoverySource.unusable(
-                                    RecoverySource.BACKUP,
-                                    location,
-                                    "no backup of this data exists"));
+            if (saved.isPresent()) {
+                var manifest = saved.get().manifest();
+                var point =
+                        new Point(
+                                new RestoreTarget.Snapshot(manifest.id().toString()),
+                                manifest.lineage());
+                return RecoverySource.usable(
+                        RecoverySource.BACKUP, location, manifest.revision(), point);
+            }
+            if (end.isEmpty()) {
+                return RecoverySource.unusable(
+                        RecoverySource.BACKUP, location, "no backup of this data exists");
+            }
+            long last = end.get().last();
+            var point = new Point(new RestoreTarget.Revision(last, own), end.get().lineage());
+            return RecoverySource.usable(RecoverySource.BACKUP, location, last, point);
         }
     }
 }
