@@ -17,6 +17,29 @@ class EscrowIT {
     @TempDir private Path root;
 
     @Test
+    void escrowsTheNewCaWithoutWaitingForTheNextBackup() throws Exception {
+        var encryption = EncryptionFixture.in(root);
+        var home = root.resolve("home");
+        try (var fixture =
+                ArchivedCluster.start(home, "-f", encryption.writeSpec(home, 1, "").toString())) {
+            fixture.stopArchiver();
+            fixture.quorate.succeed(
+                    "certs", "rotate-ca", "start", "-c", ArchivedCluster.NAME, "--yes");
+            fixture.quorate.succeed(
+                    "certs",
+                    "rotate-ca",
+                    "finish",
+                    "-c",
+                    ArchivedCluster.NAME,
+                    "--confirm",
+                    ArchivedCluster.NAME);
+            encryption.shell(
+                    "cd '%1$s' && age -d -i '%2$s' home/store/%3$s/escrow.age | tar x && diff -r pki/client-ca/ home/clusters/%3$s/pki/client-ca/"
+                            .formatted(root, encryption.recovery(), ArchivedCluster.NAME));
+        }
+    }
+
+    @Test
     void unpacksEscrowOnlyIfItContainsClusterSigningKey() throws Exception {
         var encryption = EncryptionFixture.in(root);
         var home = root.resolve("home");

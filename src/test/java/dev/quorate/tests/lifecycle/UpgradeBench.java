@@ -1,14 +1,18 @@
 package dev.quorate.tests.lifecycle;
 
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
+import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/// Measures how long writes stall while a three-member cluster changes its etcd version.
-/// `UpgradeBench RUNS` exits with 1 if any gap is longer than one election.
+/// Measures how long writes stall while a three-member cluster changes its etcd version and its
+/// CAs. `UpgradeBench RUNS` exits with 1 if any gap is longer than one election.
 final class UpgradeBench {
     /// An election starts one to two election timeouts (1s each) after the last heartbeat.
     private static final Duration ELECTION_MAX = Duration.ofSeconds(2);
@@ -36,31 +40,57 @@ final class UpgradeBench {
 
     /// Returns the longest gap.
     private static Duration measureChain() throws Exception {
-        var worst = Duration.ZERO;
+        var gaps = new ArrayList<Duration>();
         var quorate = Quorate.forTheClass();
         try {
             var cluster = quorate.create("upgrade", 3, VERSIONS.getFirst());
             for (var i = 1; i < VERSIONS.size(); i++) {
-                try (var writer = RecordingWriter.to(cluster)) {
-                    var begun = System.nanoTime();
-                    quorate.succeed(
-                            "cluster", "upgrade", VERSIONS.get(i), "-c", cluster.name(), "--yes");
-                    var took = System.nanoTime() - begun;
-                    writer.awaitProgress();
-                    writer.verifyAllPresent(cluster);
-                    var gap = writer.longestGap();
-                    System.out.printf(
-                            Locale.ROOT,
-                            "%-20s %9.2f %9.2f%n",
-                            VERSIONS.get(i - 1) + " to " + VERSIONS.get(i),
-                            took / 1e9,
-                            gap.toNanos() / 1e9);
-                    worst = gap.compareTo(worst) > 0 ? gap : worst;
-                }
+                gaps.add(
+                        measure(
+                                VERSIONS.get(i - 1) + " to " + VERSIONS.get(i),
+                                cluster,
+                                cluster.tls(),
+                                "cluster upgrade %s -c upgrade --yes".formatted(VERSIONS.get(i))));
             }
+            gaps.add(
+                    measure(
+                            "rotate-ca start",
+                            cluster,
+                            cluster.tls(),
+                            "certs rotate-ca start -c upgrade --yes"));
+            var out = quorate.home().resolve("client");
+            quorate.succeed("certs", "issue", "client", "-c", "upgrade", "--out", out.toString());
+            var client =
+                    ClientCredentials.mutualTls(
+                            out.resolve("ca.pem"), out.resolve("cert.pem"), out.resolve("key.pem"));
+            gaps.add(
+                    measure(
+                            "rotate-ca finish",
+                            cluster,
+                            client,
+                            "certs rotate-ca finish -c upgrade --confirm upgrade"));
         } finally {
             quorate.remove();
         }
-        return worst;
+        return Collections.max(gaps);
+    }
+
+    private static Duration measure(
+            String label, ManagedCluster cluster, ClientCredentials client, String command)
+            throws Exception {
+        try (var writer = RecordingWriter.to(cluster, client)) {
+            var begun = System.nanoTime();
+            cluster.quorate().succeed(command.split(" "));
+            var took = System.nanoTime() - begun;
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+            System.out.printf(
+                    Locale.ROOT,
+                    "%-20s %9.2f %9.2f%n",
+                    label,
+                    took / 1e9,
+                    writer.longestGap().toNanos() / 1e9);
+            return writer.longestGap();
+        }
     }
 }

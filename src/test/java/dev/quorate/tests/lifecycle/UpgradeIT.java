@@ -193,6 +193,30 @@ class UpgradeIT {
 
     @Test
     @Tag("full")
+    void refusesUpgradeWithMemberDownOrWithAuthenticationOn34() throws Exception {
+        var cluster = quorate.create("old", 3, "3.4.23");
+        cluster.memberProcesses().getFirst().kill();
+        upgrade(cluster, "3.5.35").expectRefusal(REFUSED, "quorate member start old-");
+        quorate.succeed("cluster", "apply", "-c", "old", "--yes");
+        var endpoint = cluster.endpoints().getFirst();
+        for (var user : new String[] {"root", "quorate"}) {
+            cluster.etcdctl(endpoint, "user", "add", user, "--no-password");
+        }
+        cluster.etcdctl(endpoint, "role", "add", "root");
+        for (var user : new String[] {"root", "quorate"}) {
+            cluster.etcdctl(endpoint, "user", "grant-role", user, "root");
+        }
+        cluster.etcdctl(endpoint, "auth", "enable");
+        upgrade(cluster, "3.5.35")
+                .expectRefusal(
+                        REFUSED,
+                        "while authentication is enabled",
+                        "quorate etcdctl -c old -- auth disable");
+        assertRuns(cluster, "3.4.23");
+    }
+
+    @Test
+    @Tag("full")
     void repairsHalfUpgradedClusterWithEachMembersVersionAndResumes() throws Exception {
         var cluster = quorate.create("half", 3, OLD);
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -157,6 +158,36 @@ class ExternalMaintenanceIT {
             assertThat(mismatch.path("message").asString())
                     .startsWith(
                             "the data of %s differs from the other members".formatted(follower));
+            // The followers now agree with each other, which must not clear the finding.
+            var members = run("cluster status prod --deadline 10s -o json").json().path("members");
+            var leader =
+                    members.valueStream()
+                            .filter(member -> member.path("role").asString().equals("leader"))
+                            .findFirst()
+                            .orElseThrow()
+                            .path("name")
+                            .asString();
+            etcd.etcdctl(
+                    etcd.member(Integer.parseInt(leader.substring(1))),
+                    "move-leader",
+                    members.valueStream()
+                            .filter(member -> member.path("name").asString().equals(follower))
+                            .findFirst()
+                            .orElseThrow()
+                            .path("id")
+                            .asString());
+            var record = quorate.home().resolve("clusters/prod/records/hashkv.json");
+            var outdated =
+                    Files.readString(record).replaceFirst("\"at\" ?: ?\"\\d{4}", "\"at\":\"2001");
+            assertThat(outdated).contains("2001-");
+            Files.writeString(record, outdated);
+            daemon = quorate.start("daemon", "run", "--listen", "off");
+            await(
+                    "the next comparison",
+                    () -> Files.readString(record),
+                    text -> !text.equals(outdated));
+            daemon.kill();
+            assertThat(Databases.mismatches(quorate, "prod")).hasSize(1);
         }
     }
 }

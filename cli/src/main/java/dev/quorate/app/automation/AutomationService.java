@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /// Performs the daemon's work on the clusters of a state directory.
@@ -194,7 +195,11 @@ public record AutomationService(
             }
             var result =
                     new DataComparer(cluster.etcd(), cluster.isExternal())
-                            .compare(cluster.observe(AppContext.PROBE_TIMEOUT));
+                            .compare(
+                                    cluster.observe(AppContext.PROBE_TIMEOUT),
+                                    file.readIfValid()
+                                            .map(DataComparison::differing)
+                                            .orElse(List.of()));
             if (result.isPresent()) {
                 watch.check();
                 file.createDirectory().write(result.get());

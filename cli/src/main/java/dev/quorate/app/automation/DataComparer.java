@@ -7,6 +7,7 @@ import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +27,11 @@ record DataComparer(Etcd etcd, boolean external) {
     private static final long LEADER_BYTES_MAX = 128 << 20;
 
     /// Returns empty if the hashes cannot be compared now.
-    Optional<DataComparison> compare(ClusterView view) throws EtcdException, InterruptedException {
+    ///
+    /// @param suspects the members that differed in the last comparison. Such a leader is always
+    ///   hashed, so that an election does not clear the finding.
+    Optional<DataComparison> compare(ClusterView view, List<MemberId> suspects)
+            throws EtcdException, InterruptedException {
         var voters = view.voters();
         var answers =
                 voters.stream()
@@ -54,7 +59,9 @@ record DataComparer(Etcd etcd, boolean external) {
                 hashes.add(etcd.hash(voter.endpoint(), revision, TIMEOUT));
             }
         }
-        if (small || (comparable(hashes) && agreeing(hashes, hashes.getFirst()) < hashes.size())) {
+        if (small
+                || suspects.contains(leader.member().id())
+                || (comparable(hashes) && agreeing(hashes, hashes.getFirst()) < hashes.size())) {
             hashes.add(etcd.hash(leader.endpoint(), revision, TIMEOUT));
         }
         return judge(view.at(), hashes, voters.size());

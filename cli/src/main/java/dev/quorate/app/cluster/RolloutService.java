@@ -10,6 +10,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
@@ -104,9 +105,35 @@ public record RolloutService(AppContext app) {
         if (refusal.isEmpty() && from.isPresent()) {
             refusal = lowDiskSpace(cluster, view);
         }
-        return refusal.isPresent()
-                ? refused(cluster, intent, spec, command, refusal.get())
-                : new ChangeService(app).plan(cluster, intent, spec.withVersion(target), command);
+        if (refusal.isPresent()) {
+            return refused(cluster, intent, spec, command, refusal.get());
+        }
+        var plan = new ChangeService(app).plan(cluster, intent, spec.withVersion(target), command);
+        // Starting a member first skips the checks and the backup, which only an interrupted
+        // upgrade has already done.
+        var resumes =
+                unfinished(cluster)
+                        .filter(last ->
+                                last.upgrade()
+                                        && (last.to().version().equals(target)
+                                                || last.from().version().equals(target)))
+                        .isPresent();
+        if (!resumes
+                && plan.preview().steps().stream().findFirst().map(Proceed::step).orElse(null)
+                        instanceof PlanStep.StartMember start) {
+            return refused(
+                    cluster,
+                    intent,
+                    spec,
+                    command,
+                    new Refuse(
+                            ErrorCode.VOTERS_DOWN,
+                            "cannot change the etcd version while %s is down"
+                                    .formatted(start.member()),
+                            "quorate member start %s -c %s\nquorate %s"
+                                    .formatted(start.member(), cluster.name(), command)));
+        }
+        return plan;
     }
 
     /// Returns the versions that the members run or, if they are down, were last started with.
@@ -321,7 +348,21 @@ public record RolloutService(AppContext app) {
                 && !steps.isEmpty()
                 && !(steps.getFirst() instanceof PlanStep.StartMember)) {
             prepare(cluster, rollout, progress);
-            backUp(cluster, timeouts, caller, progress);
+            var auth = backUp(cluster, timeouts, caller, progress).auth();
+            // See "Upgrade etcd from 3.4 to 3.5" in etcd's manual: 3.5 changed the WAL entries of
+            // auth.
+            if (auth.enabled()
+                    && rollout.from().version().minor() == 4
+                    && rollout.to().version().minor() == 5) {
+                throw new OperatorException(
+                        Failure.REFUSED,
+                        ErrorCode.UPGRADE_UNSUPPORTED,
+                        "etcd does not support an upgrade from 3.4 to 3.5 while authentication is"
+                                + " enabled",
+                        "No member was changed.",
+                        "quorate etcdctl -c %1$s -- auth disable\nquorate %2$s\nquorate etcdctl -c %1$s -- auth enable"
+                                .formatted(cluster.name(), plan.command()));
+            }
         }
         var changes = new ChangeService(app);
         var request =
@@ -400,7 +441,7 @@ public record RolloutService(AppContext app) {
                         .formatted(to.version(), Text.count(hosts.size(), "host")));
     }
 
-    private void backUp(
+    private Manifest backUp(
             Cluster cluster, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var scope = BackupScope.openForWriting(app, cluster.name(), Optional.empty())) {
@@ -408,6 +449,7 @@ public record RolloutService(AppContext app) {
                     new BackupService(app, scope).create(caller, timeouts.operation(), progress);
             created.warnings().forEach(warning -> progress.note("warning: " + warning));
             progress.note("  ✔ Created and verified backup " + created.backup().id());
+            return created.backup().source().manifest();
         }
     }
 
