@@ -39,7 +39,7 @@ final class ArchitectureRules {
     /// The top-level packages, lowest first. Each may use those before it, and `dev.quorate`
     /// itself.
     private static final List<String> LAYERS =
-            List.of("io", "certs", "manager", "backup", "restore", "app", "daemon", "cli");
+            List.of("io", "certs", "manager", "backup", "restore", "app", "web", "daemon", "cli");
 
     /// The packages that each package of the manager may use.
     private static final Map<String, Set<String>> MANAGER_USES =
@@ -110,7 +110,8 @@ final class ArchitectureRules {
                 "front ends make changes only through app",
                 classes()
                         .that()
-                        .resideInAnyPackage("dev.quorate.cli..", "dev.quorate.daemon..")
+                        .resideInAnyPackage(
+                                "dev.quorate.cli..", "dev.quorate.daemon..", "dev.quorate.web..")
                         .and()
                         .resideOutsideOfPackages("dev.quorate.cli.demo", "dev.quorate.cli.startup")
                         .should(new ChangeAnalysis()));

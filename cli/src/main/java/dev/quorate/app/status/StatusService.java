@@ -20,6 +20,7 @@ import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Reports the status of clusters and of the daemon. It changes nothing.
@@ -59,6 +61,16 @@ public record StatusService(AppContext app) {
         var indexes = cluster.state().appliedIndexes();
         var view = cluster.observeForStatus(timeout);
         var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
+        return status(cluster, view, certificates, indexes);
+    }
+
+    /// Evaluates a completed probe.
+    ClusterStatus status(
+            Cluster cluster,
+            ClusterView view,
+            List<Usable> certificates,
+            Map<MemberId, Long> indexes)
+            throws IOException, InterruptedException {
         var expiry = certificates.stream().map(Usable::notAfter).min(Comparator.naturalOrder());
         var operation = cluster.state().locks().holder(Role.OPERATION);
         // A diagnosis reads the whole journal, so it is skipped while all members are healthy.

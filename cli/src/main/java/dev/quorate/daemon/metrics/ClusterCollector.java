@@ -5,6 +5,7 @@ import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Conditions;
+import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.status.ArchiverStatus;
@@ -173,6 +174,14 @@ public final class ClusterCollector implements ReconcileListener {
     public synchronized void storeProbed(StoreProbeResult result) {
         store = Optional.of(result);
         storeProbedAt = clock.instant();
+    }
+
+    synchronized Optional<LiveStatus.Probe> live() {
+        return probe.map(last -> new LiveStatus.Probe(last.view(), certificates));
+    }
+
+    synchronized Optional<String> failure() {
+        return failure;
     }
 
     synchronized boolean probed() {

@@ -1,6 +1,7 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.Text;
+import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.manager.state.file.FileClusterState;
 
@@ -12,11 +13,12 @@ import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Stream;
 
 /// The daemon's metrics registry, with its liveness and readiness checks.
-public final class Metrics {
+public final class Metrics implements LiveStatus.Probes {
     /// The main loop runs twice a second, so only a hung process exceeds this.
     private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -79,6 +81,21 @@ public final class Metrics {
                 .flatMap(cluster -> cluster.contactProblem().stream())
                 .max(Comparator.comparing(ServiceStatus::isFailing))
                 .orElse(ServiceStatus.ok(clusters.size()));
+    }
+
+    @Override
+    public boolean standby() {
+        return !active;
+    }
+
+    @Override
+    public Optional<LiveStatus.Probe> last(String cluster) {
+        return Optional.ofNullable(clusters.get(cluster)).flatMap(ClusterCollector::live);
+    }
+
+    @Override
+    public Optional<String> failure(String cluster) {
+        return Optional.ofNullable(clusters.get(cluster)).flatMap(ClusterCollector::failure);
     }
 
     MetricSnapshots snapshots() {

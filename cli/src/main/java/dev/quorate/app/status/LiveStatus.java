@@ -1,0 +1,113 @@
+package dev.quorate.app.status;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Errors;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Reports the status of clusters from the daemon's last probes and the state directory. It
+/// contacts no member and no backup store.
+public record LiveStatus(AppContext app, Probes probes) {
+    /// The probes of the daemon in this process.
+    public interface Probes {
+        /// Returns whether another daemon is active, in which case there are no probes.
+        boolean standby();
+
+        Optional<Probe> last(String cluster);
+
+        /// Returns why the last attempt to probe the cluster failed, if it did.
+        Optional<String> failure(String cluster);
+    }
+
+    /// A completed probe, and the certificates as last read.
+    public record Probe(ClusterView view, List<Usable> certificates) {}
+
+    /// The status of one cluster.
+    ///
+    /// @param probedAt the time of the probe that the status is based on
+    /// @param problem why there is no status, or why there is no newer probe
+    public record Entry(
+            String name,
+            Optional<ClusterStatus> status,
+            Optional<Instant> probedAt,
+            Optional<String> problem) {
+        static Entry unknown(String name, String problem) {
+            return new Entry(name, Optional.empty(), Optional.empty(), Optional.of(problem));
+        }
+    }
+
+    public boolean standby() {
+        return probes.standby();
+    }
+
+    /// Returns the names of the clusters, except those that are known to be destroyed or forgotten.
+    public List<String> names() throws IOException {
+        var directory = app.stateDirectory();
+        var names = new ArrayList<String>();
+        for (var name : directory.clusters()) {
+            try {
+                var state = directory.cluster(name);
+                if (state.isPresent() && state.get().record().state() != State.DESTROYED) {
+                    names.add(name);
+                }
+            } catch (OperatorException | IOException unreadable) {
+                // The entry of the cluster reports the error.
+                names.add(name);
+            }
+        }
+        return names;
+    }
+
+    /// Returns an entry for each name. A cluster with unreadable files does not hide the others.
+    public List<Entry> all() throws IOException, InterruptedException {
+        var entries = new ArrayList<Entry>();
+        for (var name : names()) {
+            try {
+                entries.add(cluster(name));
+            } catch (OperatorException | IOException | UncheckedIOException unreadable) {
+                entries.add(Entry.unknown(name, Errors.toOperatorException(unreadable).problem()));
+            }
+        }
+        return entries;
+    }
+
+    /// @throws OperatorException if the cluster does not exist, was destroyed or is unreadable
+    public Entry cluster(String name) throws IOException, InterruptedException {
+        try (var cluster = app.open(name)) {
+            AppContext.requireNotDestroyed(cluster);
+            var problem = problem(cluster);
+            var probe = probes.last(name);
+            if (probe.isEmpty()) {
+                return Entry.unknown(name, problem.orElse("the first probe has not finished"));
+            }
+            var view = probe.get().view();
+            var status =
+                    new StatusService(app)
+                            .status(
+                                    cluster,
+                                    view,
+                                    probe.get().certificates(),
+                                    cluster.state().appliedIndexes());
+            return new Entry(name, Optional.of(status), Optional.of(view.at()), problem);
+        }
+    }
+
+    private Optional<String> problem(Cluster cluster) throws IOException {
+        if (standby()) {
+            return Optional.of("this daemon is on standby: another daemon is active");
+        }
+        return Conditions.lifecycle(cluster.record().state())
+                .map(Condition::message)
+                .or(() -> probes.failure(cluster.name()));
+    }
+}
