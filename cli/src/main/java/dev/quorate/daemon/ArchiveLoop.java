@@ -6,6 +6,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.automation.ArchivingService;
 import dev.quorate.app.automation.ArchivingService.Session;
 import dev.quorate.app.automation.AutomationService;
+import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
@@ -40,6 +41,7 @@ final class ArchiveLoop implements Runnable {
     private final AutomationService automation;
     private final FileClusterState state;
     private final ArchivingService archiving;
+    private final ChangeListener listener;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicReference<@Nullable Session> running = new AtomicReference<>();
     private final RetryDelay retry = new RetryDelay();
@@ -47,7 +49,8 @@ final class ArchiveLoop implements Runnable {
     private Optional<ArchiverStatus> lastHeartbeat = Optional.empty();
     private String lastProblem = "";
 
-    ArchiveLoop(AutomationService automation, FileClusterState state) {
+    ArchiveLoop(AutomationService automation, FileClusterState state, ChangeListener listener) {
+        this.listener = listener;
         this.automation = automation;
         this.state = state;
         this.archiving = new ArchivingService(automation, state, () -> stopped.getCount() == 0);
@@ -103,7 +106,7 @@ final class ArchiveLoop implements Runnable {
 
     private void archive(Cluster cluster, FlushSettings flush, List<FileStamp> stamp)
             throws IOException, InterruptedException {
-        try (var session = archiving.open(cluster, flush)) {
+        try (var session = archiving.open(cluster, flush, listener)) {
             running.set(session);
             var failure = new AtomicReference<@Nullable Exception>();
             var thread =

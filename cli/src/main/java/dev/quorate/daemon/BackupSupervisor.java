@@ -1,7 +1,8 @@
 package dev.quorate.daemon;
 
+import dev.quorate.app.activity.ActivityRecorder;
 import dev.quorate.app.automation.AutomationService;
-import dev.quorate.app.automation.StoreProbeResult;
+import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.daemon.metrics.ClusterCollector;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// Runs the archivers, backup store probes and scheduled jobs of all clusters.
@@ -29,31 +29,58 @@ final class BackupSupervisor implements AutoCloseable {
     private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
-    private final Map<String, Worker> storeProbes = new ConcurrentHashMap<>();
+    private final Map<String, Monitoring> monitoring = new ConcurrentHashMap<>();
 
     private record Archiving(ArchiveLoop loop, Worker worker) {}
+
+    private record Monitoring(ActivityRecorder activity, List<Worker> workers) {}
 
     BackupSupervisor(AutomationService automation) {
         this.automation = automation;
         this.schedules = JobDispatcher.start(automation);
     }
 
-    /// Starts the archiver, the store probe and the schedules of a cluster.
-    void start(FileClusterState cluster, Consumer<StoreProbeResult> onStoreProbe) {
-        storeProbes.put(
-                cluster.name(),
-                Worker.periodic(
-                        "store-probe",
-                        cluster.name(),
-                        ClusterCollector.STORE_PROBE_INTERVAL,
-                        () -> onStoreProbe.accept(automation.probeStore(cluster))));
-        archive(cluster);
+    /// Starts the archiver, the store probe, the activity recorders and the schedules of a cluster.
+    void start(FileClusterState cluster, ClusterCollector collector) {
+        var name = cluster.name();
+        var activity = new ActivityRecorder(cluster, automation.clock());
+        monitoring.put(
+                name,
+                new Monitoring(
+                        activity,
+                        List.of(
+                                Worker.periodic(
+                                        "store-probe",
+                                        name,
+                                        ClusterCollector.STORE_PROBE_INTERVAL,
+                                        () ->
+                                                collector.storeProbed(
+                                                        automation.probeStore(cluster))),
+                                Worker.periodic(
+                                        "activity",
+                                        name,
+                                        ActivityRecorder.INTERVAL,
+                                        () ->
+                                                activity.record(
+                                                        collector.lastView(), streaming(name))),
+                                Worker.periodic(
+                                        "backup-results",
+                                        name,
+                                        ActivityRecorder.INTERVAL,
+                                        automation.backupResults(cluster)::record))));
+        archive(name, cluster, activity);
         schedules.add(cluster);
+    }
+
+    private boolean streaming(String cluster) {
+        return archiver(cluster)
+                .filter(status -> status.state() == ArchiverStatus.State.STREAMING)
+                .isPresent();
     }
 
     /// Starts only the archive loop. A destroyed cluster may still have segments to upload.
     void archive(FileClusterState cluster) {
-        archive(cluster.name(), cluster);
+        archive(cluster.name(), cluster, ChangeListener.NONE);
     }
 
     /// Uploads the segments left by earlier clusters of this name.
@@ -62,7 +89,7 @@ final class BackupSupervisor implements AutoCloseable {
             for (var cluster : automation.directory().retired(name)) {
                 var key = cluster.directory().toString();
                 if (!archiving.containsKey(key) && SpoolState.of(cluster).segments() > 0) {
-                    archive(key, cluster);
+                    archive(key, cluster, ChangeListener.NONE);
                 }
             }
         } catch (IOException unreadable) {
@@ -74,8 +101,8 @@ final class BackupSupervisor implements AutoCloseable {
         }
     }
 
-    private void archive(String key, FileClusterState cluster) {
-        var loop = new ArchiveLoop(automation, cluster);
+    private void archive(String key, FileClusterState cluster, ChangeListener listener) {
+        var loop = new ArchiveLoop(automation, cluster, listener);
         archiving.put(
                 key,
                 new Archiving(
@@ -95,18 +122,24 @@ final class BackupSupervisor implements AutoCloseable {
     void stop(String cluster) throws InterruptedException {
         schedules.remove(cluster);
         var archive = Optional.ofNullable(archiving.remove(cluster)).map(Archiving::worker);
-        var store = Optional.ofNullable(storeProbes.remove(cluster));
-        var workers = Stream.concat(archive.stream(), store.stream()).toList();
+        var monitors = Optional.ofNullable(monitoring.remove(cluster));
+        var workers =
+                Stream.concat(
+                                archive.stream(),
+                                monitors.stream().flatMap(each -> each.workers().stream()))
+                        .toList();
         workers.forEach(Worker::stop);
         for (var worker : workers) {
             worker.await(STOP_TIMEOUT);
         }
+        // The next archiver will not receive the last changes again.
+        monitors.ifPresent(each -> each.activity().record(Optional.empty(), false));
     }
 
     @Override
     public void close() throws InterruptedException {
         archiving.values().forEach(each -> each.worker().stop());
-        storeProbes.values().forEach(Worker::stop);
+        monitoring.values().forEach(each -> each.workers().forEach(Worker::stop));
         schedules.close();
         for (var cluster : List.copyOf(archiving.keySet())) {
             stop(cluster);

@@ -235,7 +235,7 @@ final class ClusterSupervisor implements AutoCloseable {
                                 () -> automation.compareData(state)),
                         conditions,
                         uid));
-        backups.start(state, collector::storeProbed);
+        backups.start(state, collector);
     }
 
     /// Exposes this daemon's lock and shutdown state to the application layer.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -79,7 +80,10 @@ class LostClusterTest {
     }
 
     private ArchiveLoop archiveLoop(ClusterReconciler.Supervisor watch) {
-        return new ArchiveLoop(new AutomationService(home, watch, JOBS, CLOCK), cluster.state());
+        return new ArchiveLoop(
+                new AutomationService(home, watch, JOBS, CLOCK),
+                cluster.state(),
+                ChangeListener.NONE);
     }
 
     private Path spool() {

@@ -26,6 +26,9 @@ import java.util.TreeSet;
 class StoredFormatsTest {
     private static final List<String> STORED_TYPES =
             List.of(
+                    "app.activity.BackupResults",
+                    "app.activity.PrefixWrites",
+                    "app.activity.StoreListing",
                     "app.status.ActiveConditions",
                     "backup.schedule.JobRun",
                     "backup.schedule.ScheduleRecords$Pauses",

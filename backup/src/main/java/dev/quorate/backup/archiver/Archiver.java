@@ -67,6 +67,7 @@ public final class Archiver {
     private final SegmentUploader uploader;
     private final MergedSegmentCleaner cleaner;
     private final CountDownLatch stop = new CountDownLatch(1);
+    private final ChangeListener listener;
     private int skips;
 
     /// The members whose history has differed from the archive since it last advanced.
@@ -83,6 +84,11 @@ public final class Archiver {
     private boolean reconnecting;
 
     public Archiver(ArchiverSetup setup) {
+        this(setup, ChangeListener.NONE);
+    }
+
+    public Archiver(ArchiverSetup setup, ChangeListener listener) {
+        this.listener = listener;
         this.setup = setup;
         this.spool = new Spool(setup.spool(), setup.storeIdentity());
         this.progress = new ArchiverProgress(spool);
@@ -225,7 +231,8 @@ public final class Archiver {
                             setup.key(),
                             setup.clock(),
                             this::stopping,
-                            start.earliest());
+                            start.earliest(),
+                            listener);
             while (true) {
                 WatchOutcome ended;
                 try {

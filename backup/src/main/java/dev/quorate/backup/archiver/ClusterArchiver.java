@@ -61,6 +61,13 @@ public final class ClusterArchiver implements AutoCloseable {
     /// @throws dev.quorate.OperatorException if the cluster is unreachable or has no quorum
     public static ClusterArchiver of(Cluster cluster, Context context, ArchiveSettings settings)
             throws IOException, InterruptedException {
+        return of(cluster, context, settings, ChangeListener.NONE);
+    }
+
+    /// Creates an archiver that also passes the changes to a listener.
+    public static ClusterArchiver of(
+            Cluster cluster, Context context, ArchiveSettings settings, ChangeListener listener)
+            throws IOException, InterruptedException {
         new AgeRecipients(cluster.spec().backup().recipients()).check();
         var record = cluster.record();
         var view = cluster.observe(OBSERVE_DEADLINE);
@@ -87,7 +94,7 @@ public final class ClusterArchiver implements AutoCloseable {
                         context.gate(),
                         settings,
                         context.clock());
-        return new ClusterArchiver(changes, new Archiver(setup));
+        return new ClusterArchiver(changes, new Archiver(setup, listener));
     }
 
     private record Members(Cluster cluster) implements WatchSources {

@@ -55,6 +55,7 @@ final class WatchConsumer {
     private final SigningKey key;
     private final InstantSource clock;
     private final BooleanSupplier stopping;
+    private final ChangeListener listener;
 
     private final List<LocalSegment> unmerged = new ArrayList<>();
     private Instant earliest;
@@ -77,7 +78,9 @@ final class WatchConsumer {
             SigningKey key,
             InstantSource clock,
             BooleanSupplier stopping,
-            Instant earliest) {
+            Instant earliest,
+            ChangeListener listener) {
+        this.listener = listener;
         this.active = active;
         this.spool = spool;
         this.gate = gate;
@@ -189,10 +192,12 @@ final class WatchConsumer {
                     return Optional.of(new Skipped(active.revision() + 1, change.revision()));
                 }
                 active.begin(change.revision());
+                openEvents = 0;
+                earliest = progress.changeTimes.before(change.revision()).orElse(earliest);
             }
             active.event(change.deletion(), change.keyValue());
             leases.observe(change.lease());
-            openEvents++;
+            listener.received(active.position().lineage(), change, openEvents++, earliest);
         }
         // A revision can continue in the next fragment. All revisions are complete after the last
         // fragment.
@@ -235,7 +240,6 @@ final class WatchConsumer {
         earliest = progress.changeTimes.before(active.openRevision()).orElse(earliest);
         active.end(earliest.isAfter(now) ? now : earliest, now);
         progress.received(active.revision(), openEvents);
-        openEvents = 0;
         if (active.bytes() >= settings.flushBytes()) {
             flush();
         }

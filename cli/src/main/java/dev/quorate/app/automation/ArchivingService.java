@@ -3,6 +3,7 @@ package dev.quorate.app.automation;
 import dev.quorate.OperatorException;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.archiver.ClusterArchiver.Context;
 import dev.quorate.backup.archiver.SpoolBacklog;
@@ -61,7 +62,7 @@ public record ArchivingService(
 
     /// Prepares an archiver. If the cluster is unavailable, spooled segments are uploaded before
     /// the error is thrown.
-    public Session open(Cluster cluster, FlushSettings flush)
+    public Session open(Cluster cluster, FlushSettings flush, ChangeListener listener)
             throws IOException, InterruptedException {
         automation.watch().check();
         // Without the library, each attempt would look healthy until its first segment.
@@ -82,7 +83,8 @@ public record ArchivingService(
                             cluster,
                             place,
                             ArchiveSettings.DEFAULT.withFlush(
-                                    flush.flushEvery(), flush.flushBytes()));
+                                    flush.flushEvery(), flush.flushBytes()),
+                            listener);
             opened = true;
             return new Session(store, archiver);
         } catch (OperatorException unavailable) {

@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
+import dev.quorate.app.activity.BackupResultRecorder;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.app.status.DataComparison;
@@ -162,6 +163,18 @@ public record AutomationService(
             LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
             return StoreProbeResult.unreachable(Errors.toOperatorException(e).problem());
         }
+    }
+
+    /// Returns the recorder of a cluster's backup results, which rescans the repository as needed.
+    public BackupResultRecorder backupResults(FileClusterState state) {
+        return new BackupResultRecorder(
+                state,
+                () -> {
+                    try (var cluster = open(state)) {
+                        jobs.scanner().scan(cluster);
+                    }
+                },
+                clock);
     }
 
     /// Rotates the logs of all members. Otherwise etcd's warnings about a slow disk would

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
+import dev.quorate.app.activity.StoreListing;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.status.RecoveryStatus;
@@ -155,7 +156,7 @@ public final class Jobs {
                 .max(Comparator.comparing(Backup::id));
     }
 
-    /// Lists the store and saves a [RepositorySummary].
+    /// Lists the store and saves a [RepositorySummary] and a [StoreListing].
     ///
     /// @throws OperatorException if the store is unreachable
     public void scan(Cluster cluster) throws IOException, InterruptedException {
@@ -185,6 +186,7 @@ public final class Jobs {
                             : Optional.<Duration>empty();
             RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());
+            StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
         }
     }
 

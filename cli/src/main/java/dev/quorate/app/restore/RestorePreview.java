@@ -5,6 +5,8 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.backup.Revisions;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -19,6 +21,7 @@ import dev.quorate.restore.plan.RevisionTime;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -182,6 +185,27 @@ public sealed interface RestorePreview {
                     lost.events(),
                     lost.live(),
                     lost.later().stream().map(LineageId::text).toList());
+        }
+
+        public String text() {
+            var parts = new ArrayList<String>();
+            fromRevision.ifPresent(first ->
+                    parts.add(
+                            Revisions.text(first, toRevision.orElseThrow())
+                                    + events.map(count ->
+                                                    " (%s)".formatted(Text.count(count, "change")))
+                                            .orElse("")
+                                    + (live
+                                            ? ", compared with the running cluster"
+                                            : ", possibly more")));
+            laterLineages.forEach(
+                    lineage -> parts.add("all changes in the later lineage " + lineage));
+            if (parts.isEmpty()) {
+                return live
+                        ? "none: the running cluster is at this revision"
+                        : "none recorded, but not confirmed by a running cluster";
+            }
+            return String.join("; ", parts);
         }
     }
 

@@ -27,6 +27,7 @@ import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.ContentSummary;
 
@@ -80,6 +81,19 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
                             sources.resolver().withChain(point, inputs.chain()), plan.options());
             return describe(request, sources, fetched, spec, Optional.of(contents), skipped);
         }
+    }
+
+    /// Like [#preview], but has no destination and never downloads a snapshot to summarize it.
+    public RestorePreview outline(RestoreTarget target) throws IOException, InterruptedException {
+        var request = new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
+        var sources = RestoreSources.of(scope, trust, app.clock(), ProgressListener.NONE);
+        var resolution = sources.resolver().resolve(target);
+        if (resolution instanceof Resolution.Unreachable unreachable) {
+            return RestorePreview.Unreachable.of(target, unreachable);
+        }
+        var plan = new RestorePlanner(app, request).plan(sources, resolution.orThrow());
+        return describe(
+                request, sources, plan, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /// Returns a name for the replacement of the source: its own if it was destroyed, or else an

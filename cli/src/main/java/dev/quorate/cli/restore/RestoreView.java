@@ -1,6 +1,7 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
+import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.restore.InspectionSkipped;
 import dev.quorate.app.restore.RestoreContents;
 import dev.quorate.app.restore.RestorePreview;
@@ -43,7 +44,7 @@ final class RestoreView {
                         "Data loss",
                         point.lineage().imported()
                                 ? "all changes made after the snapshot was taken"
-                                : loss(preview.lost())));
+                                : preview.lost().text()));
         lines.add(
                 field(
                         "Result",
@@ -113,7 +114,7 @@ final class RestoreView {
                             "Replay",
                             "%s from %s"
                                     .formatted(
-                                            revisions(base.revision() + 1, point.revision()),
+                                            Revisions.text(base.revision() + 1, point.revision()),
                                             Text.count(
                                                     preview.segments().count(),
                                                     "archive segment"))));
@@ -186,35 +187,5 @@ final class RestoreView {
                                     .collect(Collectors.joining(", "));
         }
         return text;
-    }
-
-    private static String loss(RestorePreview.Lost lost) {
-        var parts = new ArrayList<String>();
-        lost.fromRevision()
-                .ifPresent(first ->
-                        parts.add(
-                                revisions(first, lost.toRevision().orElseThrow())
-                                        + lost.events()
-                                                .map(count ->
-                                                        " (%s)"
-                                                                .formatted(
-                                                                        Text.count(
-                                                                                count, "change")))
-                                                .orElse("")
-                                        + (lost.live()
-                                                ? ", compared with the running cluster"
-                                                : ", possibly more")));
-        lost.laterLineages()
-                .forEach(lineage -> parts.add("all changes in the later lineage " + lineage));
-        if (parts.isEmpty()) {
-            return lost.live()
-                    ? "none: the running cluster is at this revision"
-                    : "none recorded, but not confirmed by a running cluster";
-        }
-        return String.join("; ", parts);
-    }
-
-    private static String revisions(long first, long last) {
-        return first == last ? "revision " + first : "revisions %d to %d".formatted(first, last);
     }
 }

@@ -265,6 +265,11 @@ public final class ClusterCollector implements ReconcileListener {
         return probe;
     }
 
+    /// Returns the last probe of the members, or empty before the first.
+    public Optional<ClusterView> lastView() {
+        return lastProbe().map(ClusterSample.Probe::view);
+    }
+
     private synchronized Optional<StoreProbeResult> store() {
         return clock.instant().isAfter(storeProbedAt.plus(STORE_PROBE_MAX_AGE))
                 ? Optional.of(StoreProbeResult.unreachable("the store does not respond"))

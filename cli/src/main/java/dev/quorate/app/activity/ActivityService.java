@@ -1,0 +1,100 @@
+package dev.quorate.app.activity;
+
+import dev.quorate.app.AppContext;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.backup.encryption.AgeIdentities;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+
+/// Answers queries about the history of clusters. Only the two restore plans wait for the backup
+/// store; all other methods read local files. An unknown cluster causes an `OperatorException`.
+///
+/// The service is thread-safe. Use one instance per process, because it caches key sizes.
+public final class ActivityService {
+    private static final int BUCKETS_MAX = 2000;
+
+    private final AppContext app;
+    private final AgeIdentities identities;
+    private final Map<String, KeyAnalyzer> analyzers = new ConcurrentHashMap<>();
+    private final Semaphore downloads = new Semaphore(1);
+
+    /// @param identities decrypt backups for key sizes and deleted prefixes
+    public ActivityService(AppContext app, AgeIdentities identities) {
+        this.app = app;
+        this.identities = identities;
+    }
+
+    /// Returns the writes and the database size of a time range. The last 31 days are known.
+    ///
+    /// @param bucketsMax limits the number of buckets, which are at least a minute long
+    public ActivitySeries series(String cluster, Instant from, Instant to, int bucketsMax)
+            throws IOException {
+        try (var opened = app.open(cluster)) {
+            return ActivitySeries.read(
+                    MinuteFile.of(opened.state()),
+                    from,
+                    to,
+                    Math.clamp(bucketsMax, 2, BUCKETS_MAX));
+        }
+    }
+
+    /// Returns the snapshot results of the last 30 days, oldest first.
+    public List<BackupDay> backupDays(String cluster) throws IOException {
+        try (var opened = app.open(cluster)) {
+            return BackupResults.read(opened.state()).daysUntil(app.clock().instant());
+        }
+    }
+
+    public RecoveryTimeline timeline(String cluster) throws IOException {
+        try (var opened = app.open(cluster)) {
+            var drills = BackupResults.read(opened.state()).drills();
+            var listing = StoreListing.file(opened.state()).readIfValid();
+            return listing.isPresent()
+                    ? listing.get().timeline(RecoveryStatus.of(opened, app.clock()), drills)
+                    : new RecoveryTimeline(
+                            Optional.empty(), List.of(), List.of(), List.of(), List.of(), drills);
+        }
+    }
+
+    /// Returns what is known now, and starts analyzing the newest snapshot if that has not been
+    /// done.
+    public KeyUsage keys(String cluster) throws IOException {
+        try (var opened = app.open(cluster)) {
+            return analyzers
+                    .computeIfAbsent(
+                            opened.record().uid(), _ -> new KeyAnalyzer(app, identities, downloads))
+                    .usage(opened.state(), RecoveryStatus.of(opened, app.clock()));
+        }
+    }
+
+    /// Plans a restore of a point in time. This reads the backup store, so do not poll it.
+    public RecoveryPlan planAt(String cluster, Instant time)
+            throws IOException, InterruptedException {
+        try (var scope = open(cluster)) {
+            return new RecoveryPlanner(app, scope).at(time);
+        }
+    }
+
+    /// Plans how to undo the highest spike of deletes in a time range, such as one bucket of a
+    /// [#series]. This reads the backup store, so do not poll it.
+    ///
+    /// @param to exclusive
+    public RecoveryPlan planBeforeDeletions(String cluster, Instant from, Instant to)
+            throws IOException, InterruptedException {
+        try (var scope = open(cluster)) {
+            return new RecoveryPlanner(app, scope).beforeDeletions(from, to);
+        }
+    }
+
+    private BackupScope open(String cluster) throws IOException {
+        return BackupScope.openConfigured(app.stateDirectory(), app.open(cluster))
+                .withIdentities(identities);
+    }
+}

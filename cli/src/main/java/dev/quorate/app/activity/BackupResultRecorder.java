@@ -1,0 +1,72 @@
+package dev.quorate.app.activity;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.file.FileStamp;
+import dev.quorate.restore.drill.LatestDrill;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+
+/// Keeps a cluster's backup results and timeline current, including backups and drills that an
+/// operator ran from the command line.
+public final class BackupResultRecorder {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupResultRecorder.class);
+
+    private final FileClusterState state;
+    private final Scan scan;
+    private final InstantSource clock;
+    private List<Object> seen = List.of();
+
+    /// Lists the repository and writes a [StoreListing].
+    public interface Scan {
+        void run() throws IOException, InterruptedException;
+    }
+
+    public BackupResultRecorder(FileClusterState state, Scan scan, InstantSource clock) {
+        this.state = state;
+        this.scan = scan;
+        this.clock = clock;
+    }
+
+    /// Does nothing unless a job, backup, drill or scan has finished since the last call.
+    public void record() throws InterruptedException {
+        try {
+            var backup = LatestBackup.read(state).map(LatestBackup::storedAt);
+            var drill =
+                    LatestDrill.read(state).map(last -> last.at().plusMillis(last.tookMillis()));
+            var listing = StoreListing.file(state);
+            List<Object> current =
+                    List.of(
+                            backup,
+                            drill,
+                            new ScheduleRecords(state).stamp(),
+                            FileStamp.of(listing.path()));
+            if (current.equals(seen)) {
+                return;
+            }
+            seen = current;
+            BackupResults.update(state, clock.instant());
+            var scannedAt = listing.readIfValid().map(StoreListing::at);
+            for (var finished : List.of(backup, drill)) {
+                // A time in the future would cause a scan on every call.
+                if (finished.filter(
+                                at ->
+                                        at.isBefore(clock.instant())
+                                                && scannedAt.filter(at::isBefore).isEmpty())
+                        .isPresent()) {
+                    scan.run();
+                    return;
+                }
+            }
+        } catch (IOException | OperatorException e) {
+            LOG.debug("cannot record the backup results of {}", state.name(), e);
+        }
+    }
+}

@@ -1,0 +1,172 @@
+package dev.quorate.app.activity;
+
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Errors;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.activity.KeyUsage.Notice;
+import dev.quorate.app.activity.KeyUsage.Size;
+import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.status.RepositorySummary.Newest;
+import dev.quorate.manager.state.file.FileClusterState;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+
+/// Reports the key usage of one cluster. A snapshot is downloaded only after a request has asked
+/// for its sizes, so an unused dashboard causes no traffic to the store.
+final class KeyAnalyzer {
+    private static final int PREFIXES_MAX = 200;
+    private static final int LARGEST_KEYS = 10;
+    private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
+
+    private final AppContext app;
+    private final AgeIdentities identities;
+    private final Semaphore downloads;
+
+    private Optional<Analysis> analysis = Optional.empty();
+    private Optional<Notice> failure = Optional.empty();
+    private String attempted = "";
+    private Instant retryAt = Instant.MAX;
+    private boolean running;
+
+    private record Analysis(KeyUsage.Snapshot snapshot, Map<String, Size> sizes) {}
+
+    /// @param downloads shared by all clusters, because each download needs scratch space
+    KeyAnalyzer(AppContext app, AgeIdentities identities, Semaphore downloads) {
+        this.app = app;
+        this.identities = identities;
+        this.downloads = downloads;
+    }
+
+    synchronized KeyUsage usage(FileClusterState state, RecoveryStatus recovery)
+            throws IOException {
+        var name = state.name();
+        var newest = recovery.newest();
+        if (!running
+                && newest.filter(last ->
+                                !last.id().equals(attempted) || recovery.now().isAfter(retryAt))
+                        .isPresent()) {
+            running = true;
+            attempted = newest.get().id();
+            retryAt = Instant.MAX;
+            // A platform thread, because reading a large snapshot would occupy a carrier thread.
+            Thread.ofPlatform()
+                    .daemon()
+                    .name("keys-" + name)
+                    .start(() -> analyze(name, newest.get()));
+        }
+        var notices = new ArrayList<Notice>();
+        failure.ifPresent(notices::add);
+        if (newest.isEmpty()) {
+            notices.add(
+                    new Notice(
+                            "Sizes are unknown, because there is no snapshot yet.",
+                            Optional.of("quorate backup now -c " + name)));
+        }
+        var writes =
+                PrefixWrites.file(state)
+                        .readIfValid()
+                        .filter(known ->
+                                known.seconds() >= 1
+                                        && known.at()
+                                                .plus(PrefixWrites.PERIOD)
+                                                .isAfter(recovery.now()));
+        if (writes.isEmpty()) {
+            notices.add(
+                    new Notice(
+                            recovery.spec().backup().archive().isEmpty()
+                                    ? "Write rates are unknown, because they come from the archiver"
+                                            + " and the spec disables archiving."
+                                    : "Write rates are unknown, because the archiver has not"
+                                            + " watched the cluster in the last hour.",
+                            Optional.of("quorate backup archive status -c " + name)));
+        }
+        return new KeyUsage(
+                analysis.map(Analysis::snapshot),
+                running,
+                writes.map(PrefixWrites::at),
+                KeyUsage.join(analysis.map(Analysis::sizes), writes),
+                notices);
+    }
+
+    private void analyze(String name, Newest newest) {
+        var show = "quorate backup show %s -c %s".formatted(newest.id(), name);
+        downloads.acquireUninterruptibly();
+        try (var scope =
+                BackupScope.openForReading(app, name, Optional.empty())
+                        .withIdentities(identities)) {
+            var backups = new BackupService(app, scope);
+            var contents =
+                    backups.contents(
+                            backups.find(newest.id()), 0, LARGEST_KEYS, ProgressListener.NONE);
+            finish(
+                    contents.map(read -> summarize(newest, read)),
+                    Instant.MAX,
+                    new Notice(
+                            "Sizes and key names cannot be shown, because the backups are encrypted"
+                                    + " and the daemon has no identity for them.",
+                            Optional.of(show + " --identity FILE")));
+        } catch (IOException | InterruptedException | RuntimeException | Error e) {
+            finish(
+                    Optional.empty(),
+                    app.clock().instant().plus(RETRY_DELAY),
+                    new Notice(
+                            "Cannot analyze snapshot %s: %s."
+                                    .formatted(
+                                            newest.id(), Errors.toOperatorException(e).problem()),
+                            Optional.of(show)));
+        } finally {
+            downloads.release();
+        }
+    }
+
+    /// Keeps the previous sizes if there are no new ones.
+    private synchronized void finish(Optional<Analysis> result, Instant retry, Notice otherwise) {
+        analysis = result.or(() -> analysis);
+        failure = result.isPresent() ? Optional.empty() : Optional.of(otherwise);
+        retryAt = retry;
+        running = false;
+    }
+
+    private static Analysis summarize(Newest newest, BackupContents contents) {
+        var sizes = new HashMap<String, Size>();
+        contents.prefixes().stream()
+                .sorted(Comparator.comparingLong(BackupContents.Prefix::entryBytes).reversed())
+                .forEachOrdered(group ->
+                        sizes.merge(
+                                sizes.size() < PREFIXES_MAX ? group.prefix() : "",
+                                new Size(
+                                        group.keys(),
+                                        group.bytes(),
+                                        group.entryBytes() - group.bytes()),
+                                (one, other) ->
+                                        new Size(
+                                                one.keys() + other.keys(),
+                                                one.bytes() + other.bytes(),
+                                                one.historyBytes() + other.historyBytes())));
+        var total =
+                new Size(
+                        contents.keys(),
+                        contents.bytes(),
+                        contents.entryBytes() - contents.bytes());
+        return new Analysis(
+                new KeyUsage.Snapshot(
+                        newest.id(),
+                        newest.takenAt(),
+                        newest.revision(),
+                        total,
+                        contents.largest()),
+                sizes);
+    }
+}

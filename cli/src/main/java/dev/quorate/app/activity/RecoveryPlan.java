@@ -1,0 +1,44 @@
+package dev.quorate.app.activity;
+
+import dev.quorate.app.backup.DeletionBurst;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// What a restore of one point on the timeline would do, and the commands that run it.
+///
+/// @param point empty if the point cannot be restored
+/// @param problem why the point cannot be restored
+/// @param deletions the bursts of deletions that were found, largest first; the plan is for the
+///   revision before the largest
+/// @param commands the recommended command first
+/// @param notes complete sentences
+public record RecoveryPlan(
+        Optional<Point> point,
+        Optional<String> problem,
+        List<DeletionBurst> deletions,
+        List<Command> commands,
+        List<String> notes) {
+    /// A restorable revision.
+    ///
+    /// @param time when the revision was archived, if known
+    /// @param backup the ID of the snapshot that the restore starts from
+    /// @param bytes the download size
+    /// @param estimateSeconds the expected time to restore the whole cluster
+    /// @param measured false if the estimate is a guess, because no similar restore has run
+    /// @param loss describes the changes that a restore of the whole cluster would lose
+    public record Point(
+            String lineage,
+            long revision,
+            Optional<Instant> time,
+            String backup,
+            long bytes,
+            Duration estimateSeconds,
+            boolean measured,
+            String loss) {}
+
+    /// A command that runs as printed, except that `FILE` stands for the operator's age identity.
+    public record Command(String description, String command) {}
+}
