@@ -9,6 +9,7 @@ import dev.quorate.cli.admin.EtcdCommand;
 import dev.quorate.cli.admin.EtcdInstallCommand;
 import dev.quorate.cli.admin.EtcdListCommand;
 import dev.quorate.cli.admin.EtcdctlCommand;
+import dev.quorate.cli.admin.UiCommand;
 import dev.quorate.cli.backup.ArchiveCommand;
 import dev.quorate.cli.backup.ArchiveStatusCommand;
 import dev.quorate.cli.backup.BackupCommand;
@@ -123,6 +124,7 @@ final class Commands {
                     dr(),
                     certs(),
                     daemon(),
+                    new Verb("ui", UiCommand::new),
                     etcd(),
                     new Verb("etcdctl", EtcdctlCommand::new),
                     ops(),

@@ -90,7 +90,7 @@ final class HelpLayout {
                             List.of(
                                     new Group("Clusters", "cluster member host certs etcdctl"),
                                     new Group("Backup and restore", "backup restore snapshot dr"),
-                                    new Group("Operations", "daemon ops doctor etcd"),
+                                    new Group("Operations", "daemon ui ops doctor etcd"),
                                     new Group("Help and setup", "demo completion version")),
                     "quorate cluster",
                             List.of(

@@ -33,7 +33,7 @@ public final class Daemon {
     private final ClusterReconciler.Binaries binaries;
     private final DaemonJobs jobs;
     private final Metrics metrics;
-    private final MetricsListener listener;
+    private final HttpListener listener;
     private final InstantSource clock;
     private final SystemdNotifier systemd = new SystemdNotifier();
     private final CountDownLatch stop = new CountDownLatch(1);
@@ -47,13 +47,13 @@ public final class Daemon {
             ClusterReconciler.Binaries binaries,
             DaemonJobs jobs,
             Metrics metrics,
-            ListenAddress listen,
+            HttpListener listener,
             InstantSource clock) {
         this.directory = directory;
         this.binaries = binaries;
         this.jobs = jobs;
         this.metrics = metrics;
-        this.listener = new MetricsListener(listen, metrics);
+        this.listener = listener;
         this.clock = clock;
     }
 
@@ -90,7 +90,7 @@ public final class Daemon {
                 lastProblem = problem.toString();
                 LOG.atError()
                         .setCause(problem)
-                        .log("cannot monitor clusters, retrying: " + lastProblem + lastProblem);
+                        .log("cannot monitor clusters, retrying: " + lastProblem);
             }
             report(ServiceStatus.failing("cannot monitor clusters: " + lastProblem));
             pause(STANDBY_POLL_INTERVAL);
@@ -116,6 +116,7 @@ public final class Daemon {
         var begun = System.nanoTime();
         while (!stopping()) {
             metrics.heartbeat(false);
+            listener.standBy();
             try {
                 var lock = DaemonLock.acquire(directory);
                 // A hung predecessor may still own the listener.
@@ -161,6 +162,7 @@ public final class Daemon {
             while (!stopping() && clusters.holdsLock()) {
                 metrics.heartbeat(true);
                 listener.retry();
+                listener.announce(directory.root());
                 clusters.update();
                 report(clusters.status());
                 pause(CLUSTER_POLL_INTERVAL);

@@ -6,12 +6,12 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.regex.Pattern;
 
-/// The address at which the daemon serves metrics.
+/// The address at which the daemon serves metrics, the dashboard and the API.
 public sealed interface ListenAddress {
-    /// Serves no metrics.
+    /// Opens no port.
     record Off() implements ListenAddress {}
 
-    /// Serves metrics at an address.
+    /// Listens at an address.
     ///
     /// @param required whether the operator gave this address, in which case the daemon does not
     ///   start without it
@@ -41,14 +41,13 @@ public sealed interface ListenAddress {
                     true);
         } catch (UnknownHostException unknown) {
             throw new IllegalArgumentException(
-                    "cannot resolve the address '%s'".formatted(text).formatted(text), unknown);
+                    "cannot resolve the address '%s'".formatted(text), unknown);
         }
     }
 
     private static IllegalArgumentException malformed(String text) {
         return new IllegalArgumentException(
                 "'%s' is not a valid address: expected ADDRESS:PORT, such as 127.0.0.1:7380, or off"
-                        .formatted(text)
                         .formatted(text));
     }
 

@@ -32,7 +32,13 @@ public record Response(int status, String contentType, byte[] body, Map<String, 
         return switch (error.failure()) {
             case BAD_INPUT -> 400;
             case NOT_FOUND -> 404;
-            case REFUSED -> 409;
+            case REFUSED ->
+                    switch (error.code()) {
+                        case UNAUTHENTICATED -> 401;
+                        case REQUEST_REFUSED -> 403;
+                        default -> 409;
+                    };
+            case TARGET_UNREACHABLE -> 409;
             default -> 503;
         };
     }

@@ -88,7 +88,7 @@ class DaemonTest {
                 },
                 new DaemonJobs(Map.of(), _ -> {}, _ -> {}, _ -> "revision 4 is restorable", "1"),
                 new Metrics("1", InstantSource.system()),
-                new ListenAddress.Off(),
+                HttpListenerTest.listener(state.root(), new ListenAddress.Off()),
                 InstantSource.system());
     }
 

@@ -88,7 +88,7 @@ final class ArchitectureRules {
                     entry("org.HdrHistogram", List.of("app.maintenance")),
                     entry("ch.qos.logback", List.of("daemon")),
                     entry("io.prometheus", List.of("daemon.metrics")),
-                    entry("com.sun.net.httpserver", List.of("daemon.metrics")),
+                    entry("com.sun.net.httpserver", List.of("web")),
                     entry("picocli", List.of("cli")));
 
     private ArchitectureRules() {}

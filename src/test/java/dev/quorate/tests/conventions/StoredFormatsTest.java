@@ -29,6 +29,8 @@ class StoredFormatsTest {
                     "app.activity.BackupResults",
                     "app.activity.PrefixWrites",
                     "app.activity.StoreListing",
+                    "app.access.Credentials$Credential",
+                    "app.access.DashboardAddress",
                     "app.status.ActiveConditions",
                     "backup.schedule.JobRun",
                     "backup.schedule.ScheduleRecords$Pauses",

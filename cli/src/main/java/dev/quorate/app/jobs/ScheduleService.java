@@ -33,6 +33,9 @@ import java.util.Optional;
 
 /// Lists, pauses, resumes and runs the scheduled jobs of a cluster. No daemon is required.
 public record ScheduleService(AppContext app) {
+    /// The default number of runs of each schedule in JSON.
+    public static final int DOCUMENT_RUNS = 10;
+
     /// The schedules of a cluster.
     public record Listing(List<ScheduleInfo> items, @JsonIgnore boolean daemonRunning) {}
 

@@ -11,6 +11,20 @@ public record ClusterSummary(
         Optional<Integer> members,
         Optional<String> version,
         Optional<Long> revision) {
+    static ClusterSummary of(ClusterStatus status, String health) {
+        return new ClusterSummary(
+                status.name(),
+                health,
+                Optional.of(status.members().size()).filter(_ -> !status.clusterId().isEmpty()),
+                Optional.of(status.etcdVersion()),
+                status.revision());
+    }
+
+    static ClusterSummary unknown(String name) {
+        return new ClusterSummary(
+                name, Health.UNKNOWN.name(), Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
     /// Returns whether the cluster's files in the state directory could be read.
     public boolean readable() {
         return version.isPresent();

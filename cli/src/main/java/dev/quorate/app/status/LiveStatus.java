@@ -10,6 +10,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,9 @@ import java.util.Optional;
 /// Reports the status of clusters from the daemon's last probes and the state directory. It
 /// contacts no member and no backup store.
 public record LiveStatus(AppContext app, Probes probes) {
+    /// The daemon probes every few seconds, unless its loop hangs or fails.
+    private static final Duration MAX_PROBE_AGE = Duration.ofMinutes(1);
+
     /// The probes of the daemon in this process.
     public interface Probes {
         /// Returns whether another daemon is active, in which case there are no probes.
@@ -79,6 +83,18 @@ public record LiveStatus(AppContext app, Probes probes) {
             }
         }
         return entries;
+    }
+
+    /// Returns the rows of `cluster list`. A cluster without a recent probe is `UNKNOWN`.
+    public List<ClusterSummary> summaries() throws IOException, InterruptedException {
+        var oldest = app.clock().instant().minus(MAX_PROBE_AGE);
+        return all().stream()
+                .map(entry ->
+                        entry.status()
+                                .filter(_ -> entry.probedAt().filter(oldest::isBefore).isPresent())
+                                .map(status -> ClusterSummary.of(status, status.health().name()))
+                                .orElse(ClusterSummary.unknown(entry.name())))
+                .toList();
     }
 
     /// @throws OperatorException if the cluster does not exist, was destroyed or is unreadable

@@ -187,13 +187,9 @@ public record StatusService(AppContext app) {
                 if (state != State.DESTROYED) {
                     var status = status(cluster, LIST_PROBE_TIMEOUT);
                     clusters.add(
-                            new ClusterSummary(
-                                    name,
-                                    state == State.ACTIVE ? status.health().name() : state.name(),
-                                    Optional.of(status.members().size())
-                                            .filter(_ -> !status.clusterId().isEmpty()),
-                                    Optional.of(status.etcdVersion()),
-                                    status.revision()));
+                            ClusterSummary.of(
+                                    status,
+                                    state == State.ACTIVE ? status.health().name() : state.name()));
                 } else if (includeDestroyed) {
                     clusters.add(
                             new ClusterSummary(
@@ -205,13 +201,7 @@ public record StatusService(AppContext app) {
                 }
             } catch (OperatorException | IOException e) {
                 warnUnreadable(progress, name, e);
-                clusters.add(
-                        new ClusterSummary(
-                                name,
-                                Health.UNKNOWN.name(),
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.empty()));
+                clusters.add(ClusterSummary.unknown(name));
             }
         }
         return clusters;

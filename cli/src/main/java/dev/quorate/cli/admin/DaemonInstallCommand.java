@@ -5,12 +5,9 @@ import dev.quorate.app.systemd.DaemonInstaller.Plan;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.IdentityOption;
-import dev.quorate.cli.option.ListenOption;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.ServerOptions;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.daemon.ListenAddress;
-
-import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,13 +36,7 @@ import java.util.List;
             "  quorate daemon install --listen 192.0.2.10:7380 --yes"
         })
 public final class DaemonInstallCommand extends BaseCommand {
-    @Option(
-            names = "--listen",
-            paramLabel = "ADDRESS:PORT|off",
-            converter = ListenOption.class,
-            description =
-                    "Address for /metrics, /healthz and /readyz, or off (default: 127.0.0.1:7380).")
-    private @Nullable ListenAddress listen;
+    @Mixin private ServerOptions server;
 
     @Option(names = "--no-credentials", description = "Do not copy the AWS_* and proxy variables.")
     private boolean noCredentials;
@@ -81,13 +72,7 @@ public final class DaemonInstallCommand extends BaseCommand {
     }
 
     private List<String> daemonArguments() throws IOException {
-        var arguments = new ArrayList<String>();
-        if (listen != null) {
-            arguments.addAll(
-                    List.of(
-                            "--listen",
-                            spec.findOption("--listen").originalStringValues().getLast()));
-        }
+        var arguments = new ArrayList<>(server.arguments());
         if (!identity.arguments().isEmpty()) {
             // An unusable file is reported now, not after the unit has been installed.
             var _ = identity.identities();

@@ -4,16 +4,14 @@ import dev.quorate.app.BuildVersion;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.IdentityOption;
-import dev.quorate.cli.option.ListenOption;
+import dev.quorate.cli.option.ServerOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.Daemon;
 import dev.quorate.daemon.DaemonLog;
-import dev.quorate.daemon.ListenAddress;
+import dev.quorate.daemon.HttpListener;
 import dev.quorate.daemon.LogFormat;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
-
-import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,27 +29,21 @@ import java.time.Duration;
                 + " changes, runs scheduled jobs and renews certificates. Clusters keep running"
                 + " when it stops. A second daemon on the same state directory stands by and takes"
                 + " over if the first one fails.",
-            "It serves /metrics, /healthz and /readyz over HTTP, without TLS or authentication.",
+            "It serves the dashboard and the API, which need a login from `quorate ui`, and TLS"
+                    + " except on loopback. /metrics, /healthz and /readyz on the same port need"
+                    + " neither.",
             "--identity is needed only for drills of encrypted backups."
         },
         footer = {
             "  quorate daemon run",
-            "  quorate daemon run --listen 192.0.2.10:7380 --log-format json"
+            "  quorate daemon run --listen 192.0.2.10:7380 --log-format json",
+            "  quorate daemon run --listen 0.0.0.0:7380 --tls-cert server.crt --tls-key server.key"
         })
 public final class DaemonRunCommand extends BaseCommand {
     /// Longer than the slowest reconcile step.
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(50);
 
-    @Option(
-            names = "--listen",
-            paramLabel = "ADDRESS:PORT|off",
-            converter = ListenOption.class,
-            description = {
-                "Address for /metrics, /healthz and /readyz, or off (default: 127.0.0.1:7380)",
-                "If the default port is in use, the daemon runs without metrics until the port is"
-                        + " free."
-            })
-    private @Nullable ListenAddress listen;
+    @Mixin private ServerOptions server;
 
     @Option(
             names = "--log-format",
@@ -65,17 +57,19 @@ public final class DaemonRunCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var identities = identity.identities();
+        var certificate = server.certificate();
         DaemonLog.configure(logFormat, spec.findOption("--verbose").<Boolean>getValue());
         var terminal = terminal();
         var home = app().stateDirectory();
         ClusterReconciler.Binaries binaries = version -> app().binaries(version, terminal);
+        var metrics = new Metrics(BuildVersion.read(), app().clock());
         var daemon =
                 new Daemon(
                         home,
                         binaries,
                         Jobs.of(app(), binaries, identities).forDaemon(),
-                        new Metrics(BuildVersion.read(), app().clock()),
-                        listen == null ? ListenAddress.DEFAULT : listen,
+                        metrics,
+                        HttpListener.of(app(), metrics, identities, server.listen(), certificate),
                         app().clock());
         var hook = new Thread(() -> stop(daemon), "stop");
         Runtime.getRuntime().addShutdownHook(hook);

@@ -5,12 +5,14 @@ import dev.quorate.app.jobs.Jobs;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.daemon.Daemon;
+import dev.quorate.daemon.HttpListener;
 import dev.quorate.daemon.ListenAddress;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 
 /// Runs a daemon for the demo's clusters on a background thread.
 final class DemoDaemon implements AutoCloseable {
@@ -30,13 +32,19 @@ final class DemoDaemon implements AutoCloseable {
         var app = shell.app();
 
         ClusterReconciler.Binaries binaries = version -> app.binaries(version, terminal);
+        var metrics = new Metrics(BuildVersion.read(), app.clock());
         var daemon =
                 new Daemon(
                         app.stateDirectory(),
                         binaries,
                         Jobs.of(app, binaries, AgeIdentities.NONE).forDaemon(),
-                        new Metrics(BuildVersion.read(), app.clock()),
-                        new ListenAddress.Off(),
+                        metrics,
+                        HttpListener.of(
+                                app,
+                                metrics,
+                                AgeIdentities.NONE,
+                                new ListenAddress.Off(),
+                                Optional.empty()),
                         app.clock());
         shell.command("quorate daemon run &");
         Thread.ofPlatform().name("demo-daemon").daemon().start(() -> run(daemon, terminal));

@@ -31,7 +31,6 @@ import java.util.List;
             "  quorate backup schedule list -c prod --runs 5"
         })
 public final class ScheduleListCommand extends BaseCommand {
-    private static final int DOCUMENT_RUNS = 10;
 
     @Option(
             names = "--runs",
@@ -51,7 +50,9 @@ public final class ScheduleListCommand extends BaseCommand {
                 new ScheduleService(app())
                         .list(
                                 option.name,
-                                output.format.document() && runs == 0 ? DOCUMENT_RUNS : runs);
+                                output.format.document() && runs == 0
+                                        ? ScheduleService.DOCUMENT_RUNS
+                                        : runs);
         var schedules = listing.items();
         terminal().print(listing, output.format, _ -> print(schedules));
         if (!listing.daemonRunning() && !schedules.isEmpty()) {

@@ -8,8 +8,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,8 +77,7 @@ class MetricsPageTest {
         collector.decided(ClusterFixture.decision("refused", "PAUSED"));
         collector.read(known.operations());
         collector.storeProbed(new StoreProbeResult(Optional.empty(), Optional.of(Duration.ZERO)));
-        var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        try (var server = MetricsServer.open(loopback, metrics)) {
+        try (var server = Scrape.serve(metrics, root)) {
             return Scrape.get(server, "/metrics").body();
         }
     }

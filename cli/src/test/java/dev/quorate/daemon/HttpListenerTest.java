@@ -5,27 +5,38 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.metrics.Metrics;
-import dev.quorate.daemon.metrics.MetricsServer;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Map;
+import java.util.Optional;
 
-/// Tests when the daemon opens its metrics port.
-class MetricsListenerTest {
-    private final Metrics metrics = new Metrics("1", InstantSource.system());
+/// Tests when the daemon opens its HTTP port.
+class HttpListenerTest {
+    @TempDir Path root;
+
+    static HttpListener listener(Path root, ListenAddress address) {
+        var app = new AppContext(Map.of("QUORATE_HOME", root.toString()), InstantSource.system());
+        return HttpListener.of(
+                app, new Metrics("1", app.clock()), AgeIdentities.NONE, address, Optional.empty());
+    }
 
     @Test
     void failsWithARemedyIfTheRequestedPortIsInUse() throws IOException {
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                var port = new MetricsListener(at(taken.getLocalPort(), true), metrics)) {
+                var port = listener(root, at(taken.getLocalPort(), true))) {
             assertThatThrownBy(port::start)
                     .isInstanceOfSatisfying(
                             OperatorException.class,
@@ -43,7 +54,7 @@ class MetricsListenerTest {
     void retriesTheDefaultPortUntilItIsFree() throws IOException {
         var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var number = taken.getLocalPort();
-        try (var port = new MetricsListener(at(number, false), metrics)) {
+        try (var port = listener(root, at(number, false))) {
             port.start();
             taken.close();
             port.retry();
@@ -58,12 +69,12 @@ class MetricsListenerTest {
     @Test
     void opensNoPortWhenListeningIsOff() throws IOException {
         var attempts = new ArrayList<InetSocketAddress>();
-        MetricsListener.Opener opener =
+        HttpListener.Opener opener =
                 address -> {
                     attempts.add(address);
-                    return MetricsServer.open(address, metrics);
+                    throw new IOException("not expected");
                 };
-        try (var port = new MetricsListener(new ListenAddress.Off(), opener)) {
+        try (var port = new HttpListener(new ListenAddress.Off(), opener)) {
             port.start();
             port.retry(System.nanoTime() + 6_000_000_000L);
         }

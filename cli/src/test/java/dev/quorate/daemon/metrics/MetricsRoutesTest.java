@@ -9,6 +9,7 @@ import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.plan.model.RemediationState.Pause;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.web.WebServer;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,8 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,19 +25,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /// Tests the responses of `/metrics`, `/healthz` and `/readyz`.
-class MetricsServerTest {
+class MetricsRoutesTest {
     @TempDir Path root;
 
     private volatile Instant now = ClusterFixture.NOW;
     private Metrics metrics;
-    private MetricsServer server;
+    private WebServer server;
 
     @BeforeEach
     void serve() throws IOException {
         metrics = new Metrics("1.2.3", () -> now);
-        server =
-                MetricsServer.open(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), metrics);
+        server = Scrape.serve(metrics, root);
     }
 
     @AfterEach
@@ -353,9 +350,8 @@ class MetricsServerTest {
     }
 
     @Test
-    void rejectsUnknownPathsAndMethods() throws Exception {
-        assertThat(Scrape.get(server, "/metrics/more").statusCode()).isEqualTo(404);
-        assertThat(Scrape.get(server, "/").body()).contains("/metrics");
+    void rejectsOtherPathsAndMethods() throws Exception {
+        assertThat(Scrape.get(server, "/metrics/more").statusCode()).isEqualTo(401);
         assertThat(Scrape.ask(server, "/metrics", "POST").statusCode()).isEqualTo(405);
         var head = Scrape.ask(server, "/metrics", "HEAD");
         assertThat(head.statusCode()).isEqualTo(200);

@@ -1,0 +1,109 @@
+package dev.quorate.app.access;
+
+import dev.quorate.Await;
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.access.Credentials.Credential;
+import dev.quorate.app.access.Credentials.Issued;
+import dev.quorate.app.access.Credentials.Kind;
+import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/// Grants and revokes access to the dashboard and the API, for the owner of the state directory may
+/// do so.
+public record AccessService(AppContext app) {
+    /// A daemon records its address just after it has become active.
+    private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(5);
+
+    /// A link that logs one browser in.
+    public record LoginLink(String url, Instant expiresAt) {}
+
+    /// A bearer token for the API.
+    public record Token(String token, String id, Instant expiresAt) {}
+
+    /// @throws OperatorException if no daemon serves the dashboard
+    public LoginLink link(Caller caller) throws IOException, InterruptedException {
+        var url = url();
+        var link = issue(Kind.LINK, caller, Credentials.LINK_LIFETIME);
+        return new LoginLink(url + "/login?code=" + link.secret(), link.credential().expiresAt());
+    }
+
+    public Token token(Caller caller, Duration lifetime) throws IOException {
+        var token = issue(Kind.TOKEN, caller, lifetime);
+        return new Token(token.secret(), token.credential().id(), token.credential().expiresAt());
+    }
+
+    public List<Credential> list() throws IOException {
+        return credentials().list();
+    }
+
+    /// Revokes a credential with immediate effect, and returns the revoked credentials.
+    ///
+    /// @param id an ID, or `all`
+    public List<Credential> revoke(String id) throws IOException {
+        var all = id.equals("all");
+        var revoked = list().stream().filter(each -> all || each.id().equals(id)).toList();
+        if (revoked.isEmpty() && !all) {
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.NO_SUCH_CREDENTIAL,
+                    "no token, session or login link has this ID",
+                    "Nothing was changed.",
+                    "quorate ui --list");
+        }
+        credentials().revoke(revoked);
+        return revoked;
+    }
+
+    private Issued issue(Kind kind, Caller caller, Duration lifetime) throws IOException {
+        // The lock refuses a user whose files the daemon could not read.
+        try (var _ = app.stateDirectory().lock()) {
+            return credentials().issue(kind, caller.user(), lifetime);
+        }
+    }
+
+    private Credentials credentials() {
+        return new Credentials(app.stateRoot(), app.clock());
+    }
+
+    private String url() throws IOException, InterruptedException {
+        var root = app.stateRoot();
+        var pid =
+                app.stateDirectory()
+                        .daemonLocks()
+                        .holder(Role.LEADER)
+                        .orElseThrow(() ->
+                                unavailable(
+                                        "no daemon is running for " + root,
+                                        ServiceStatus.START_DAEMON))
+                        .pid();
+        var _ = Await.until(ADDRESS_TIMEOUT, () -> DashboardAddress.of(pid, root).isPresent());
+        var address =
+                DashboardAddress.of(pid, root)
+                        .orElse(DashboardAddress.none("the daemon has not recorded its address"));
+        if (address.url().isEmpty()) {
+            throw unavailable(
+                    address.problem(),
+                    "quorate daemon install --listen 127.0.0.1:7381  # or restart `daemon run` with"
+                            + " a free loopback port, or with --tls-cert and --tls-key");
+        }
+        return address.url();
+    }
+
+    private static OperatorException unavailable(String cause, String remedy) {
+        return new OperatorException(
+                Failure.FAILED,
+                ErrorCode.DASHBOARD_UNAVAILABLE,
+                "the dashboard is not available: " + cause,
+                "Nothing was changed.",
+                remedy);
+    }
+}

@@ -1,0 +1,204 @@
+package dev.quorate.daemon;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.access.Credentials;
+import dev.quorate.app.access.DashboardAddress;
+import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.status.LiveStatus;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.daemon.ListenAddress.At;
+import dev.quorate.daemon.ListenAddress.Off;
+import dev.quorate.daemon.metrics.Metrics;
+import dev.quorate.daemon.metrics.MetricsRoutes;
+import dev.quorate.web.AccessControl;
+import dev.quorate.web.Api;
+import dev.quorate.web.Handler;
+import dev.quorate.web.Response;
+import dev.quorate.web.ServerCertificate;
+import dev.quorate.web.WebServer;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/// Opens the HTTP port as soon as it is free. Monitoring matters more than metrics and the
+/// dashboard: a daemon that takes over from a hung one, which still owns the port, runs without it
+/// and retries.
+public final class HttpListener implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpListener.class);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
+
+    private final ListenAddress listen;
+    private final Opener opener;
+    private DashboardAddress dashboard = DashboardAddress.none("the daemon runs with --listen off");
+    private @Nullable DashboardAddress announced;
+    private @Nullable WebServer server;
+    private boolean failureLogged;
+    private long triedAt = System.nanoTime() - RETRY_INTERVAL.toNanos();
+
+    /// Starts a server at an address.
+    interface Opener {
+        WebServer open(InetSocketAddress address) throws IOException;
+    }
+
+    /// Serves the metrics, the API and the dashboard.
+    public static HttpListener of(
+            AppContext app,
+            Metrics metrics,
+            AgeIdentities identities,
+            ListenAddress listen,
+            Optional<ServerCertificate> certificate) {
+        var live = new LiveStatus(app, metrics);
+        var activity = new ActivityService(app, identities);
+        var api = new Api(app, live, activity);
+        Handler pages = _ -> Response.text(404, "page not found");
+        var access = new AccessControl(new Credentials(app.stateRoot(), app.clock()), certificate);
+        Handler restricted = request -> (Api.covers(request) ? api : pages).handle(request);
+        return new HttpListener(
+                listen,
+                address ->
+                        new WebServer(
+                                address,
+                                new WebServer.Routes(
+                                        MetricsRoutes.of(metrics), access, restricted)));
+    }
+
+    HttpListener(ListenAddress listen, Opener opener) {
+        this.listen = listen;
+        this.opener = opener;
+    }
+
+    /// Opens the port when the daemon starts.
+    ///
+    /// @throws OperatorException if the address given with `--listen` is unavailable
+    void start() {
+        switch (listen) {
+            case Off _ -> {}
+            case At(var address, var required) -> {
+                try {
+                    open(address);
+                } catch (IOException problem) {
+                    if (required) {
+                        throw refused(address, problem);
+                    }
+                    logFailure(address, problem);
+                }
+            }
+        }
+    }
+
+    /// Opens the port unless it is open or the last attempt was recent.
+    void retry() {
+        retry(System.nanoTime());
+    }
+
+    void retry(long nanos) {
+        switch (listen) {
+            case Off _ -> {}
+            case At(var address, var _) -> {
+                if (nanos - triedAt >= RETRY_INTERVAL.toNanos()) {
+                    try {
+                        open(address);
+                    } catch (IOException problem) {
+                        logFailure(address, problem);
+                    }
+                }
+            }
+        }
+    }
+
+    private void open(InetSocketAddress address) throws IOException {
+        if (server != null) {
+            return;
+        }
+        triedAt = System.nanoTime();
+        var opened = opener.open(address);
+        server = opened;
+        var bound = text(opened.address());
+        dashboard =
+                opened.url()
+                        .map(DashboardAddress::at)
+                        .orElse(
+                                DashboardAddress.none(
+                                        "the daemon listens on %s, and has no TLS certificate for that address"
+                                                .formatted(bound)));
+        LOG.atInfo()
+                .addKeyValue("address", bound)
+                .log(
+                        dashboard.url().isEmpty()
+                                ? "serving metrics"
+                                : "serving metrics and the dashboard; log in with `quorate ui`");
+        if (!address.getAddress().isLoopbackAddress()) {
+            LOG.atWarn()
+                    .addKeyValue("address", bound)
+                    .log("metrics are reachable from the network without TLS or authentication");
+        }
+    }
+
+    /// Records the address for `quorate ui` if it has changed. Only the active daemon does so.
+    void announce(Path stateRoot) {
+        try {
+            if (!dashboard.equals(announced)) {
+                dashboard.write(stateRoot);
+                announced = dashboard;
+            }
+        } catch (IOException unwritable) {
+            LOG.atDebug().log("cannot record the address of the dashboard", unwritable);
+        }
+    }
+
+    /// Notes that another daemon may record its own address.
+    void standBy() {
+        announced = null;
+    }
+
+    private void logFailure(InetSocketAddress address, IOException problem) {
+        dashboard =
+                DashboardAddress.none(
+                        "the daemon cannot listen on %s: %s"
+                                .formatted(text(address), problem.getMessage()));
+        if (!failureLogged) {
+            failureLogged = true;
+            LOG.atWarn()
+                    .addKeyValue("address", text(address))
+                    .addKeyValue(
+                            "next", "restart the daemon with --listen ADDRESS:PORT or --listen off")
+                    .log(
+                            "cannot serve metrics and the dashboard, retrying: {}",
+                            problem.getMessage());
+        }
+    }
+
+    private static OperatorException refused(InetSocketAddress address, IOException problem) {
+        return new OperatorException(
+                Failure.BAD_INPUT,
+                ErrorCode.LISTEN_FAILED,
+                "cannot listen on %s: %s".formatted(text(address), problem.getMessage()),
+                "The daemon did not start.",
+                "quorate daemon run --listen 127.0.0.1:0  # use any free port\n"
+                        + "quorate daemon run --listen off  # or serve no metrics and no dashboard",
+                problem);
+    }
+
+    private static String text(InetSocketAddress address) {
+        return Text.hostPort(address.getAddress().getHostAddress(), address.getPort());
+    }
+
+    @Override
+    public void close() {
+        if (server != null) {
+            server.close();
+            server = null;
+        }
+    }
+}

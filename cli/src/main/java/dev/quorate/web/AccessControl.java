@@ -1,0 +1,137 @@
+package dev.quorate.web;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.access.Credentials;
+import dev.quorate.app.access.Credentials.Kind;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// Decides which requests reach the dashboard and the API, and exchanges login links for cookies.
+public record AccessControl(Credentials credentials, Optional<ServerCertificate> certificate) {
+    private static final Pattern HOST =
+            Pattern.compile("(?:([\\w.-]+)|\\[([0-9a-fA-F:.]+)])(?::([0-9]{1,5}))?");
+    private static final Pattern LOOPBACK =
+            Pattern.compile("(?i)localhost|127(\\.[0-9]{1,3}){3}|::1|(0:){7}1");
+    private static final String BEARER = "Bearer ";
+
+    /// @throws OperatorException if the request is refused
+    Response handle(Request request, boolean head, Transport transport, Handler next)
+            throws IOException, InterruptedException {
+        var cookie = cookieName(port(request, transport), transport);
+        if (request.path().equals("/login")) {
+            return login(request, head, cookie, transport);
+        }
+        if (!hasToken(request) && !hasSession(request, cookie)) {
+            throw unauthenticated(
+                    "not logged in: the session or token is missing, expired or revoked");
+        }
+        return next.handle(request);
+    }
+
+    /// Checks the transport, Host and Origin, and returns the port that the client addressed. Any
+    /// port is accepted, because the local end of an SSH tunnel has its own.
+    private String port(Request request, Transport transport) {
+        if (transport == Transport.NETWORK) {
+            throw refused(
+                    "the dashboard and the API require TLS, except on loopback",
+                    certificate.isPresent()
+                            ? "use https:// with the same port"
+                            : "use an SSH tunnel, or start the daemon with --tls-cert and"
+                                    + " --tls-key");
+        }
+        // Another name may belong to a site that has pointed its DNS record at this machine.
+        var host = HOST.matcher(request.header("Host").orElse(""));
+        if (!host.matches() || !isOwn(host.group(host.group(1) == null ? 2 : 1), transport)) {
+            throw refused(
+                    "the Host header names neither loopback nor, with TLS, a host in the"
+                            + " certificate",
+                    "quorate ui  # prints the address");
+        }
+        var origin = (transport == Transport.TLS ? "https://" : "http://") + host.group();
+        if (!request.header("Origin").orElse(origin).equalsIgnoreCase(origin)) {
+            throw refused(
+                    "the Origin header names another site", "quorate ui  # prints the address");
+        }
+        return Optional.ofNullable(host.group(3)).orElse("default");
+    }
+
+    private boolean isOwn(String host, Transport transport) {
+        try {
+            return LOOPBACK.matcher(host).matches()
+                    || (transport == Transport.TLS && certificate.orElseThrow().covers(host));
+        } catch (IllegalArgumentException malformedAddress) {
+            return false;
+        }
+    }
+
+    /// Browsers share cookies among ports. Without the port in the name, tunnels to two daemons
+    /// would log each other out.
+    private static String cookieName(String port, Transport transport) {
+        return (transport == Transport.TLS ? "__Host-quorate-" : "quorate-") + port;
+    }
+
+    private Response login(Request request, boolean head, String cookie, Transport transport)
+            throws IOException {
+        // A link checker or a browser's prefetch must not use up the link. Browsers discard a
+        // prefetch that fails.
+        if (head || request.header("Sec-Purpose").or(() -> request.header("Purpose")).isPresent()) {
+            throw refused("a preview cannot use a login link", "open the link in a browser");
+        }
+        var session =
+                credentials
+                        .redeem(request.parameter("code").orElse(""))
+                        .orElseThrow(() ->
+                                unauthenticated("the login link was already used or has expired"));
+        // With `Strict`, a link in a chat or an alert would open the dashboard logged out. `Lax`
+        // is safe because no request changes anything.
+        return Response.text(303, "logged in")
+                .withHeader("Location", "/")
+                .withHeader(
+                        "Set-Cookie",
+                        "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Lax%s"
+                                .formatted(
+                                        cookie,
+                                        session.secret(),
+                                        Credentials.SESSION_LIFETIME.toSeconds(),
+                                        transport == Transport.TLS ? "; Secure" : ""));
+    }
+
+    private boolean hasToken(Request request) throws IOException {
+        var value = request.header("Authorization").orElse("");
+        return value.regionMatches(true, 0, BEARER, 0, BEARER.length())
+                && credentials.accepts(Kind.TOKEN, value.substring(BEARER.length()).strip());
+    }
+
+    private boolean hasSession(Request request, String cookie) throws IOException {
+        for (var pair : request.header("Cookie").orElse("").split("; *", -1)) {
+            if (pair.startsWith(cookie + "=")
+                    && credentials.accepts(Kind.SESSION, pair.substring(cookie.length() + 1))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static OperatorException refused(String cause, String remedy) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.REQUEST_REFUSED,
+                "request refused: " + cause,
+                "Nothing was changed.",
+                remedy);
+    }
+
+    private static OperatorException unauthenticated(String problem) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.UNAUTHENTICATED,
+                problem,
+                "Nothing was changed.",
+                "quorate ui  # on the daemon's machine; prints a login link\n"
+                        + "quorate ui --token  # prints a bearer token for the API");
+    }
+}

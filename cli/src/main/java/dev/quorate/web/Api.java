@@ -1,0 +1,129 @@
+package dev.quorate.web;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.ResultJson;
+import dev.quorate.app.ResultJson.Items;
+import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.cluster.OperationService;
+import dev.quorate.app.jobs.ScheduleService;
+import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.status.StatusService;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// Serves the result records of the application layer under `/api/v1`, as `-o json` prints them.
+/// `openapi.json` describes each path.
+public record Api(AppContext app, LiveStatus live, ActivityService activity) implements Handler {
+    private static final Pattern CLUSTER = Pattern.compile("/api/v1/clusters/([^/]+)(/[a-z-]+)?");
+    private static final String JSON = "application/json";
+    private static final Duration DEFAULT_RANGE = Duration.ofDays(1);
+    private static final int BUCKETS = 1500;
+
+    public static boolean covers(Request request) {
+        return request.path().startsWith("/api/");
+    }
+
+    static Response json(int status, Object result) {
+        return Response.of(status, JSON, ResultJson.mapper().writeValueAsBytes(result));
+    }
+
+    @Override
+    public Response handle(Request request) throws IOException, InterruptedException {
+        if (request.path().equals("/api/v1/openapi.json")) {
+            try (var document =
+                    Objects.requireNonNull(Api.class.getResourceAsStream("openapi.json"))) {
+                return Response.of(200, JSON, document.readAllBytes());
+            }
+        }
+        return json(
+                200,
+                switch (request.path()) {
+                    case "/api/v1/daemon" -> new StatusService(app).daemon(ProgressListener.NONE);
+                    case "/api/v1/clusters" -> new Items<>(live.summaries());
+                    default -> cluster(request);
+                });
+    }
+
+    private Object cluster(Request request) throws IOException, InterruptedException {
+        var path = CLUSTER.matcher(request.path());
+        if (!path.matches()) {
+            throw notFound(request);
+        }
+        var name = path.group(1);
+        var to = time(request, "to").orElseGet(app.clock()::instant);
+        var from = time(request, "from").orElse(to.minus(DEFAULT_RANGE));
+        if (!from.isBefore(to)) {
+            throw invalid("from must be before to");
+        }
+        return switch (Objects.requireNonNullElse(path.group(2), "")) {
+            case "" -> new StatusService(app).status(name, StatusService.PROBE_TIMEOUT);
+            case "/history" -> {
+                try (var cluster = app.open(name)) {
+                    yield new Items<>(new OperationService(app).history(cluster));
+                }
+            }
+            case "/backups" -> {
+                try (var scope = BackupScope.openForReading(app, name, Optional.empty())) {
+                    yield new BackupService(app, scope).list(ProgressListener.NONE);
+                }
+            }
+            case "/window" -> {
+                try (var scope = BackupScope.openForReading(app, name, Optional.empty())) {
+                    yield new BackupService(app, scope).window(ProgressListener.NONE);
+                }
+            }
+            case "/schedules" -> new ScheduleService(app).list(name, ScheduleService.DOCUMENT_RUNS);
+            case "/activity" -> activity.series(name, from, to, BUCKETS);
+            case "/backup-days" -> new Items<>(activity.backupDays(name));
+            case "/timeline" -> activity.timeline(name);
+            case "/keys" -> activity.keys(name);
+            case "/restore-plan" ->
+                    activity.planAt(
+                            name, time(request, "at").orElseThrow(() -> invalid("at is missing")));
+            case "/deletion-plan" -> activity.planBeforeDeletions(name, from, to);
+            default -> throw notFound(request);
+        };
+    }
+
+    private static Optional<Instant> time(Request request, String parameter) {
+        try {
+            // An unencoded `+` arrives as a space.
+            return request.parameter(parameter)
+                    .map(text -> OffsetDateTime.parse(text.strip().replace(' ', '+')).toInstant());
+        } catch (DateTimeParseException malformed) {
+            throw invalid(parameter + " is not an RFC 3339 time");
+        }
+    }
+
+    private static OperatorException invalid(String cause) {
+        return new OperatorException(
+                Failure.BAD_INPUT,
+                ErrorCode.USAGE,
+                "invalid parameter: " + cause,
+                "Nothing was changed.",
+                "pass times such as 2026-12-26T06:00:00Z");
+    }
+
+    private static OperatorException notFound(Request request) {
+        return new OperatorException(
+                Failure.NOT_FOUND,
+                ErrorCode.NO_SUCH_PATH,
+                "the API has no path " + Text.printable(request.path()),
+                "Nothing was changed.",
+                "see /api/v1/openapi.json for the paths");
+    }
+}

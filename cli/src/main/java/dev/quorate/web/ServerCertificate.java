@@ -1,0 +1,90 @@
+package dev.quorate.web;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.certs.Tls;
+import dev.quorate.manager.state.file.FileStamp;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+import javax.net.ssl.SSLSocketFactory;
+
+/// The certificate of the HTTP server. It is read again when its files change, so that a renewal
+/// needs no restart.
+public final class ServerCertificate {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerCertificate.class);
+
+    private final Path certificate;
+    private final Path key;
+    private List<FileStamp> stamps = List.of();
+    private volatile Loaded loaded;
+
+    private record Loaded(X509Certificate leaf, SSLSocketFactory sockets) {}
+
+    private ServerCertificate(Path certificate, Path key) throws IOException {
+        this.certificate = certificate;
+        this.key = key;
+        this.loaded = load();
+    }
+
+    /// @throws OperatorException if a file is unusable, or if the files do not match
+    public static ServerCertificate read(Path certificate, Path key) throws IOException {
+        try {
+            return new ServerCertificate(certificate, key);
+        } catch (OperatorException unusable) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    unusable.code(),
+                    "cannot use --tls-cert and --tls-key: " + unusable.problem(),
+                    "Nothing was changed.",
+                    "pass a PEM certificate for the name of this machine, and its unencrypted key",
+                    unusable);
+        }
+    }
+
+    private Loaded load() throws IOException {
+        Tls.checkMatch(certificate, key);
+        var leaf = Tls.certificates(certificate).getFirst();
+        if (Tls.hosts(leaf).isEmpty()) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.LISTEN_FAILED,
+                    certificate + " has no subject alternative name",
+                    "Nothing was changed.",
+                    "use a certificate for the name of this machine");
+        }
+        // The server requests no client certificates, so the trusted file does not matter.
+        return new Loaded(leaf, Tls.socketFactory(certificate, certificate, key));
+    }
+
+    synchronized SSLSocketFactory sockets() {
+        try {
+            var current = List.of(FileStamp.of(certificate), FileStamp.of(key));
+            if (!current.equals(stamps)) {
+                stamps = current;
+                loaded = load();
+            }
+        } catch (OperatorException | IOException unusable) {
+            LOG.atWarn()
+                    .log(
+                            "cannot reload the TLS certificate, keeping the previous one: {}",
+                            unusable.getMessage());
+        }
+        return loaded.sockets();
+    }
+
+    boolean covers(String host) {
+        return Tls.covers(loaded.leaf(), host);
+    }
+
+    List<String> hosts() {
+        return Tls.hosts(loaded.leaf());
+    }
+}
