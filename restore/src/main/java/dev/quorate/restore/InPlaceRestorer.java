@@ -41,8 +41,9 @@ import java.util.Optional;
 /// 1. [#prepare] builds the data and transfers it to the hosts while the old members still run.
 /// 2. [#begin] writes the new incarnation to the cluster record. That one write supersedes the old
 ///    members and suspends automatic repair.
-/// 3. [#finish] stops the old members, and starts and verifies the new ones. It needs only the
-///    record and the snapshot file, so another process can resume it without the source.
+/// 3. [#replaceMembers] stops the old members, and starts and verifies the new ones. It needs only
+///    the record and the snapshot file, so another process can resume it without the source.
+/// 4. [#finish] marks the cluster as active. Until then, the same command resumes the restore.
 public final class InPlaceRestorer {
     private final Cluster cluster;
     private final EtcdBinaries binaries;
@@ -161,6 +162,10 @@ public final class InPlaceRestorer {
         var before = cluster.record();
         DurableFiles.rename(rebuilt.orElseThrow().file(), snapshot(cluster, next));
         lock.check();
+        // New members start with the spec's version, which an interrupted upgrade has changed.
+        if (!cluster.spec().version().equals(binaries.version())) {
+            cluster.write(cluster.spec().withVersion(binaries.version()));
+        }
         cluster.state().write(next);
         if (before.state() == ClusterRecord.State.RESTORING) {
             removePartialFiles(before);
@@ -168,7 +173,7 @@ public final class InPlaceRestorer {
     }
 
     /// Runs or resumes the restore that the cluster record describes.
-    public Report finish(
+    public Report replaceMembers(
             String command, String user, Duration timeout, HeldLock lock, OperationListener steps)
             throws IOException, InterruptedException {
         var record = cluster.record();
@@ -198,10 +203,15 @@ public final class InPlaceRestorer {
                                         0,
                                         List.of()))
                         .verify(cluster);
+        return new Report(operation, verification);
+    }
+
+    /// Ends the restore, after which the same command would start a new one.
+    public void finish(HeldLock lock) throws IOException, InterruptedException {
+        var record = cluster.record();
         lock.check();
         cluster.state().write(record.in(ClusterRecord.State.ACTIVE));
         removePartialFiles(record);
-        return new Report(operation, verification);
     }
 
     private static RebuildResult verified(Path file) throws IOException, InterruptedException {

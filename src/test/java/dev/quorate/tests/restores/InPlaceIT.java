@@ -3,7 +3,12 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.app.status.DataComparison;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
@@ -19,6 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -142,15 +148,10 @@ class InPlaceIT {
     void undoesUnfinishedRestoreOfSnapshotFile() throws Exception {
         var cluster = quorate.create("dev", 1, VERSION);
         var first = cluster.endpoints().getFirst();
-        var file = quorate.home().resolve("old.db").toString();
-        cluster.etcdctl(first, "snapshot", "save", file);
+        var restore = restoreOfSnapshotFile(cluster);
         put(cluster, first, "config", "kept");
 
-        killAfter(
-                cluster,
-                "restore run -c dev --in-place --confirm dev --from-file " + file,
-                "QuarantineData",
-                "dev-1");
+        killAfter(cluster, restore, "QuarantineData", "dev-1");
         quorate.succeed(words("restore undo -c dev --confirm dev"));
 
         assertThat(get(cluster, first, "config")).isEqualTo("kept");
@@ -158,6 +159,50 @@ class InPlaceIT {
         try (var files = Files.list(cluster.dataDirectory("local-1").getParent())) {
             assertThat(files).noneMatch(path -> path.toString().endsWith(".restoring"));
         }
+    }
+
+    @Test
+    @Tag("full")
+    void losesNoWritesWhenKilledDuringClosingBackup() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        var first = cluster.endpoints().getFirst();
+        var restore = restoreOfSnapshotFile(cluster);
+        killDuringClosingBackup(cluster, restore, "dev-2");
+        put(cluster, first, "config", "acknowledged");
+        assertThat(quorate.succeed(words(restore)).err()).contains("resumes the restore");
+        assertThat(get(cluster, first, "config")).isEqualTo("acknowledged");
+        assertThat(ManagedCluster.each(cluster.status(), "name")).containsExactly("dev-2");
+        var expired = held();
+        killDuringClosingBackup(cluster, restore, "dev-3");
+        long unfinished = put(cluster, first, "config", "only saved");
+        quorate.succeed(words("restore undo -c dev --confirm dev"));
+        assertThat(get(cluster, first, "config")).isEqualTo("acknowledged");
+        assertThat(held())
+                .hasSize(2)
+                .doesNotContainAnyElementsOf(expired)
+                .anyMatch(id -> id.endsWith("-" + unfinished));
+    }
+
+    @Test
+    @Tag("full")
+    void undoThatStartsOverKeepsItsSourceAndTheVersionThatMembersRan() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        var first = cluster.endpoints().getFirst();
+        var restore = restoreOfSnapshotFile(cluster);
+        put(cluster, first, "config", "original");
+        quorate.succeed(words(restore));
+        put(cluster, first, "config", "discarded");
+        // An upgrade stores its version before it restarts any member.
+        var spec = cluster.directory().resolve("cluster.yaml");
+        Files.writeString(spec, Files.readString(spec).replace(VERSION, "3.7.3"));
+        var undo = "restore undo -c dev --confirm dev";
+        killAfter(cluster, undo, "QuarantineData", "dev-2");
+        Files.delete(
+                cluster.directory().resolve("scratch/" + state().record().incarnation() + ".db"));
+        assertThat(quorate.succeed(words(undo)).err()).contains("replaces an unfinished restore");
+        assertThat(get(cluster, first, "config")).isEqualTo("original");
+        assertThat(ManagedCluster.each(cluster.status(), "version")).containsExactly(VERSION);
+        assertThat(spec).content().doesNotContain("3.7.3");
     }
 
     @Test
@@ -173,6 +218,7 @@ class InPlaceIT {
         try (var writer = RecordingWriter.to(cluster)) {
             writer.stop();
             put(cluster, survivor, "config", "latest");
+            var id = MemberId.parse(ManagedCluster.each(cluster.status(), "id").getLast());
             cluster.wipe("local-1");
             cluster.wipe("local-2");
             assertThat(cluster.status().path("next").asString())
@@ -180,6 +226,20 @@ class InPlaceIT {
             quorate.run(words("dr recover-quorum -c dev --from dev-1"))
                     .expectRefusal(2, "dev-1: the data is missing");
 
+            var comparison = DataComparison.file(state()).createDirectory();
+            comparison.write(
+                    new DataComparison(DataComparison.FORMAT, Instant.now(), 1, List.of(id), true));
+            assertThat(quorate.succeed(words("dr recover-quorum -c dev --dry-run")).err())
+                    .containsPattern("dev-3 .* differs from other members .* --from")
+                    .containsPattern("backup .* selected");
+            assertThat(
+                            quorate.succeed(
+                                            words(
+                                                    "dr recover-quorum -c dev --dry-run --from"
+                                                            + " dev-3"))
+                                    .err())
+                    .contains("from dev-3, served as");
+            Files.delete(comparison.path());
             var plan = quorate.succeed(words("dr recover-quorum -c dev --dry-run -o json")).json();
             assertThat(plan.path("source").asString()).isEqualTo("dev-3");
             assertThat(revision(plan, "dev-3")).isGreaterThan(revision(plan, "backup"));
@@ -268,6 +328,30 @@ class InPlaceIT {
                 .as(running.errors())
                 .isTrue();
         running.kill();
+    }
+
+    private void killDuringClosingBackup(ManagedCluster cluster, String command, String member)
+            throws Exception {
+        var locks = state().locks();
+        var running = quorate.start(words(command));
+        assertThat(
+                        running.awaitCondition(() ->
+                                cluster.hasCompletedStep("StartMember", member)
+                                        && locks.holder(Role.BACKUP).isPresent()))
+                .as(running.errors())
+                .isTrue();
+        running.kill();
+    }
+
+    /// Saves a snapshot, and returns the command that restores it.
+    private String restoreOfSnapshotFile(ManagedCluster cluster) throws Exception {
+        var file = quorate.home().resolve("old.db").toString();
+        cluster.etcdctl(cluster.endpoints().getFirst(), "snapshot", "save", file);
+        return "restore run -c dev --in-place --confirm dev --from-file " + file;
+    }
+
+    private FileClusterState state() throws Exception {
+        return StateDirectory.open(quorate.home()).cluster("dev").orElseThrow();
     }
 
     private List<String> held() {

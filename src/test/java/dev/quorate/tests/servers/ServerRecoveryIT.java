@@ -59,6 +59,10 @@ class ServerRecoveryIT {
         try (var writer = RecordingWriter.to(cluster)) {
             writer.stop();
             cluster.etcdctl(survivor, "put", "config", "old");
+            fleet.host(1).succeed("systemctl stop ssh; pkill -x sshd || true");
+            run("restore run -c prod --latest --in-place --confirm prod --override"
+                            + " unreachable-hosts --reason lost")
+                    .expectRefusal(6, "cannot stop etcd on h1, where it still responds");
             fleet.host(1).kill();
             fleet.host(2).kill();
 
@@ -79,6 +83,10 @@ class ServerRecoveryIT {
         assertThat(ManagedCluster.each(status, "name")).containsExactly("prod-4", "prod-5");
         assertThat(status.toString()).contains("may serve old data on: h1, h2");
 
+        run("restore keys -c prod --key config --latest --into prod --on-conflict overwrite --yes")
+                .expect(0);
+        assertThat(value(cluster, survivor)).isEqualTo("old");
+        cluster.etcdctl(survivor, "put", "config", "new");
         var daemon = quorate.start("daemon", "run", "--listen", "off");
         assertThat(
                         daemon.awaitCondition(

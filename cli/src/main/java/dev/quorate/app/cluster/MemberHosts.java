@@ -64,7 +64,14 @@ public final class MemberHosts {
                         .flatMap(voter -> voter.host().stream())
                         .map(HostView::spec)
                         .toList();
-        return responding.isEmpty() ? cluster.spec().hosts() : responding;
+        return responding.isEmpty()
+                ? view.hosts().stream()
+                        .filter(host ->
+                                !(host.superseded() || host.anyEtcdResponds())
+                                        || host.hasCurrentEndpoint())
+                        .map(HostView::spec)
+                        .toList()
+                : responding;
     }
 
     /// Returns whether a member of the cluster is or may be on the host.

@@ -34,6 +34,7 @@ import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Previous;
@@ -81,6 +82,9 @@ public final class InPlaceService implements Closeable {
 
     private final ClusterSpec spec;
 
+    /// The version that the members last ran. An unfinished restore has stored it in the spec.
+    private final EtcdVersion version;
+
     /// The options that all three commands share.
     ///
     /// @param store overrides the store to restore from
@@ -113,6 +117,7 @@ public final class InPlaceService implements Closeable {
         this.progress = progress;
         this.record = cluster.record();
         this.spec = cluster.spec();
+        this.version = restoring() ? spec.version() : cluster.memberVersions().highest(spec);
         if (!restoring()) {
             refuseIf(IncompleteLifecycle.of(cluster));
         }
@@ -144,11 +149,16 @@ public final class InPlaceService implements Closeable {
                     "cluster \"%s\" has never been restored in place".formatted(cluster.name()),
                     "quorate backup window -c %1$s  # shows the points that can be restored");
         }
-        var last = record.inPlace().get();
         var view = observe();
         return resumes(UNDO, view)
                 ? resumption()
-                : planFromBest(UNDO, last.previous(), Optional.empty(), view);
+                : planFromBest(UNDO, undoSource(), Optional.empty(), view);
+    }
+
+    /// An unfinished undo starts over with the same source, instead of undoing itself.
+    private Previous undoSource() {
+        var last = record.inPlace().orElseThrow();
+        return last.source().filter(_ -> restoring()).orElse(last.previous());
     }
 
     /// Plans `dr recover-quorum`.
@@ -250,6 +260,7 @@ public final class InPlaceService implements Closeable {
     }
 
     private Intent.Restore intent(ClusterView view) throws IOException {
+        requireSilent(view);
         if (!options.skipUnreachable()) {
             requireFenceable(view, List.of());
         }
@@ -265,6 +276,24 @@ public final class InPlaceService implements Closeable {
                             + "quorate restore plan -c %1$s --latest  # to restore on other hosts");
         }
         return new Intent.Restore(app.clusters().incarnation(cluster.name()), placements);
+    }
+
+    /// No override applies here: a member that answers Quorate can also answer clients.
+    private void requireSilent(ClusterView view) {
+        var hosts =
+                new InPlaceHosts(spec, view)
+                        .unfenced().stream()
+                                .filter(HostView::anyEtcdResponds)
+                                .map(HostView::name)
+                                .toList();
+        if (!hosts.isEmpty()) {
+            throw refused(
+                    ErrorCode.HOST_UNREACHABLE,
+                    "cannot stop etcd on %s, where it still responds and would keep serving the old data"
+                            .formatted(String.join(", ", hosts)),
+                    "quorate host check -c %1$s  # then restore access, or stop etcd there or power"
+                            + " off the host");
+        }
     }
 
     private void requireFenceable(ClusterView view, List<String> accepted) {
@@ -298,20 +327,17 @@ public final class InPlaceService implements Closeable {
         var work = new TemporaryDirectory(ScratchDirectory.at(cluster.state().scratch()).newFile());
         resources.push(work::close);
         var sources =
-                new RecoverySources(app, cluster, state, work, progress)
+                new RecoverySources(app, cluster, state, version, work, progress)
                         .find(view, options.store());
-        long best =
-                sources.stream()
-                        .flatMap(source -> source.revision().stream())
-                        .reduce(0L, Math::max);
+        var trusted = sources.stream().filter(source -> source.problem().isEmpty()).toList();
+        long best = highestRevision(trusted);
         var selected =
-                sources.stream()
-                        .filter(source ->
-                                source.revision()
-                                        .filter(revision ->
-                                                from.map(source.name()::equals)
-                                                        .orElse(revision == best))
-                                        .isPresent())
+                (from.isPresent()
+                                ? sources.stream()
+                                        .filter(source -> source.name().equals(from.get()))
+                                : trusted.stream()
+                                        .filter(source -> source.revision().orElseThrow() == best))
+                        .filter(source -> source.revision().isPresent())
                         .findFirst()
                         .orElseThrow(() -> noSource(sources, from));
         var point = selected.point().orElseThrow();
@@ -337,7 +363,8 @@ public final class InPlaceService implements Closeable {
                     "Writes that %s did not know to be committed are lost, even if clients saw them acknowledged."
                             .formatted(selected.name()));
         }
-        var source = source(point.target(), intent, Math.max(best, view.revision()));
+        var source =
+                source(point.target(), intent, Math.max(highestRevision(sources), view.revision()));
         return plan(
                 new Work(
                         request,
@@ -348,6 +375,10 @@ public final class InPlaceService implements Closeable {
                 sources,
                 Optional.of(selected.name()),
                 notes);
+    }
+
+    private static long highestRevision(List<RecoverySource> sources) {
+        return sources.stream().flatMap(source -> source.revision().stream()).reduce(0L, Math::max);
     }
 
     private OperatorException noSource(List<RecoverySource> sources, Optional<String> from) {
@@ -396,7 +427,7 @@ public final class InPlaceService implements Closeable {
         var destination =
                 new RestoreRequest.InPlace(cluster.name(), intent.placements().size(), highest);
         return service.plan(
-                new RestoreRequest(target, destination, Optional.of(spec.version()), false, false),
+                new RestoreRequest(target, destination, Optional.of(version), false, false),
                 options.timeouts().lock(),
                 progress);
     }
@@ -436,8 +467,13 @@ public final class InPlaceService implements Closeable {
         }
         if (restoring()) {
             notes.add(
-                    "This replaces an unfinished restore. Any writes to its members are only"
-                            + " quarantined.");
+                    "This replaces an unfinished restore. Its data is quarantined, and also backed"
+                            + " up if its members have quorum.");
+        }
+        if (!version.equals(spec.version())) {
+            notes.add(
+                    "The members last ran etcd %s, so the spec is changed from %s to that version."
+                            .formatted(version, spec.version()));
         }
         var source = work.source().preview();
         if (selected.isPresent()) {
@@ -476,7 +512,7 @@ public final class InPlaceService implements Closeable {
 
     /// Runs the restore, or resumes it.
     public InPlaceResult apply(InPlacePlan plan) throws IOException, InterruptedException {
-        var restorer = new InPlaceRestorer(cluster, app.binaries(spec.version(), progress));
+        var restorer = new InPlaceRestorer(cluster, app.binaries(version, progress));
         var user = options.caller().user();
         InPlaceRestorer.Report report;
         try (var lock =
@@ -499,7 +535,7 @@ public final class InPlaceService implements Closeable {
             }
             try {
                 report =
-                        restorer.finish(
+                        restorer.replaceMembers(
                                 options.command(),
                                 user,
                                 options.timeouts().operation(),
@@ -508,18 +544,16 @@ public final class InPlaceService implements Closeable {
             } catch (OperatorException failed) {
                 throw unfinished(failed);
             }
+            // Without a backup in the new lineage, --latest would mean the data that was just
+            // replaced.
+            withBackups("cannot back up the restored cluster", this::backUp);
+            for (var id : cluster.record().inPlace().orElseThrow().expired()) {
+                withBackups("cannot release the hold", backups -> backups.release(id).id());
+            }
+            restorer.finish(lock);
         }
         var done = cluster.record();
         var saved = done.inPlace().orElseThrow().previous().backup();
-        var replaced =
-                record.inPlace()
-                        .flatMap(last -> last.previous().backup())
-                        .filter(id -> !saved.equals(Optional.of(id)));
-        // Without a backup in the new lineage, --latest would mean the data that was just replaced.
-        withBackups("cannot back up the restored cluster", this::backUp);
-        if (replaced.isPresent()) {
-            withBackups("cannot release the hold", backups -> backups.release(replaced.get()).id());
-        }
         var verified = report.verification();
         return new InPlaceResult(
                 cluster.name(),
@@ -554,16 +588,17 @@ public final class InPlaceService implements Closeable {
             if (work.request().startsWith(RECOVERY)) {
                 requireNoQuorum(view);
             }
+            requireSilent(view);
             requireFenceable(view, plan.unreachableHosts());
             refuseIf(Optional.of(PlanPreview.ofInPlace(spec, view, work.intent()).end()));
-            var saved =
-                    !restoring() && QuorumStarter.hasQuorum(view)
-                            ? save()
-                            : Optional.<String>empty();
+            var saved = QuorumStarter.hasQuorum(view) ? save() : Optional.<String>empty();
             Restorer.keepAccess(cluster, source.point().chain().base().manifest(), app.clock());
             var superseded =
                     Stream.concat(record.superseded().stream(), Stream.of(record.incarnation()))
                             .toList();
+            var earlier = record.inPlace().map(ClusterRecord.InPlace::held).orElse(List.of());
+            var held =
+                    Stream.concat(restoring() ? earlier.stream() : Stream.empty(), saved.stream());
             return record.restoring(
                     work.intent().incarnation(),
                     work.origin(),
@@ -575,7 +610,12 @@ public final class InPlaceService implements Closeable {
                             plan.revision(),
                             plan.servedRevision(),
                             superseded,
-                            previous(saved)));
+                            previous(saved),
+                            work.request().equals(UNDO)
+                                    ? Optional.of(undoSource())
+                                    : Optional.empty(),
+                            held.toList(),
+                            restoring() ? record.inPlace().orElseThrow().expired() : earlier));
         } catch (OperatorException | IOException failed) {
             try {
                 restorer.discard(work.intent(), lock);

@@ -12,7 +12,7 @@ import java.util.Optional;
 /// @param name a member's name, or [#BACKUP]
 /// @param location the member's host, or the backup store
 /// @param revision empty if the source cannot be used
-/// @param problem the reason why it cannot
+/// @param problem the reason why it cannot be used, or why it is used only on request
 public record RecoverySource(
         String name,
         String location,
@@ -28,6 +28,10 @@ public record RecoverySource(
     static RecoverySource usable(String name, String location, long revision, Point point) {
         return new RecoverySource(
                 name, location, Optional.of(revision), Optional.empty(), Optional.of(point));
+    }
+
+    RecoverySource withProblem(String text) {
+        return new RecoverySource(name, location, revision, Optional.of(text), point);
     }
 
     static RecoverySource unusable(String name, String location, String problem) {

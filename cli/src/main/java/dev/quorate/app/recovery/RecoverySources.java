@@ -7,6 +7,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.recovery.RecoverySource.Point;
+import dev.quorate.app.status.DataComparison;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.RecoveryWindow;
@@ -19,6 +20,8 @@ import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -34,11 +37,13 @@ import java.util.Optional;
 /// that cannot be read is reported and does not hide the others.
 ///
 /// @param state the incarnation to look for
+/// @param version the etcd version that reads the members' data
 /// @param work keeps the members' snapshots until one is restored
 record RecoverySources(
         AppContext app,
         Cluster cluster,
         Previous state,
+        EtcdVersion version,
         TemporaryDirectory work,
         ProgressListener progress) {
     private interface Reader {
@@ -73,7 +78,10 @@ record RecoverySources(
                             ? attempt(
                                     member,
                                     host.name(),
-                                    () -> member(host, member, Optional.empty()))
+                                    () ->
+                                            checked(
+                                                    member(host, member, Optional.empty()),
+                                                    owner.get().id()))
                             : RecoverySource.unusable(member, host.name(), "the data is missing"));
         }
         var sources = new ArrayList<RecoverySource>();
@@ -86,10 +94,32 @@ record RecoverySources(
                         attempt(
                                 record.member(),
                                 host.name(),
-                                () -> member(host, record.member(), Optional.of(data.name()))));
+                                () ->
+                                        checked(
+                                                member(
+                                                        host,
+                                                        record.member(),
+                                                        Optional.of(data.name())),
+                                                record.memberId())));
             }
         }
         return sources;
+    }
+
+    /// Marks a member that the daemon has found to differ. Its data can still be structurally
+    /// intact.
+    private RecoverySource checked(RecoverySource source, Optional<MemberId> id)
+            throws IOException {
+        return DataComparison.file(cluster.state())
+                .readIfValid()
+                .filter(last ->
+                        source.problem().isEmpty()
+                                && id.filter(last.differing()::contains).isPresent())
+                .map(last ->
+                        source.withProblem(
+                                "differs from other members (HashKV at revision %d); used only with recover-quorum --from"
+                                        .formatted(last.revision())))
+                .orElse(source);
     }
 
     private static RecoverySource attempt(String name, String location, Reader reader)
@@ -112,7 +142,7 @@ record RecoverySources(
 
     private RecoverySource member(HostView host, String member, Optional<String> quarantined)
             throws IOException, InterruptedException {
-        var binaries = app.binaries(cluster.spec().version(), progress);
+        var binaries = app.binaries(version, progress);
         var directory =
                 work.resolve(
                         host.name(), 2 * host.answered().map(status -> status.dbSize()).orElse(0L));

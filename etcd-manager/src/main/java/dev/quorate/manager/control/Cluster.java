@@ -21,6 +21,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ExpectedOwner;
 import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
@@ -235,11 +236,14 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /// Returns the client endpoints to try. Some may be down or unused. An external cluster is
-    /// observed first, because another etcd may have taken over an address.
+    /// Returns the client endpoints to try. Some may be down, and there may be none. The cluster is
+    /// observed first, because another etcd or a member from before a restore may use an address.
     public List<Endpoint> endpoints() throws IOException, InterruptedException {
         if (external.isEmpty()) {
-            return spec().hosts().stream().map(Observer::endpoint).toList();
+            return observeForStatus(ProbeTimeout.NORMAL).hosts().stream()
+                    .filter(HostView::hasCurrentEndpoint)
+                    .map(host -> Observer.endpoint(host.spec()))
+                    .toList();
         }
         var responding =
                 observe(ProbeTimeout.NORMAL).voters().stream()

@@ -416,11 +416,15 @@ public record ClusterContext(
     /// Explains an in-place restore that has begun. Only another restore or a destroy can follow
     /// it.
     public static Decision.Refuse unfinishedRestore(ClusterRecord record) {
+        var last = record.inPlace().orElseThrow();
+        var undo =
+                "\nquorate restore undo -c %s  # or return to the state before it"
+                        .formatted(record.name());
         return new Decision.Refuse(
                 ErrorCode.UNFINISHED,
                 "the in-place restore of cluster \"%s\" has not finished".formatted(record.name()),
-                "quorate %s  # resume it\nquorate restore undo -c %s  # or return to the state before it"
-                        .formatted(record.inPlace().orElseThrow().command(), record.name()));
+                "quorate %s  # resume it%s"
+                        .formatted(last.command(), last.source().isPresent() ? "" : undo));
     }
 
     private OperatorException unfinished(Operation operation) throws IOException {

@@ -231,6 +231,17 @@ public record HostView(
                 : Optional.empty();
     }
 
+    /// Returns whether an etcd responds on this host's endpoint, whichever cluster it belongs to.
+    public boolean anyEtcdResponds() {
+        return !(probe instanceof ProbeResult.NoResponse)
+                || probe.equals(ProbeResult.unidentified());
+    }
+
+    /// Returns whether the endpoint is known to belong to the current cluster, even if it is down.
+    public boolean hasCurrentEndpoint() {
+        return answered().isPresent() || (owned() && !superseded() && foreignCluster().isEmpty());
+    }
+
     /// Returns why the client endpoint did not respond, if it did not.
     public Optional<String> probeError() {
         return probe instanceof ProbeResult.NoResponse(var reason)

@@ -256,9 +256,7 @@ public final class Observer {
         }
         return allRead || at.identity().filter(DataOwner::ours).isPresent()
                 ? at
-                : at.withProbe(
-                        new NoResponse(
-                                "cannot identify the responding etcd while a host is unreachable"));
+                : at.withProbe(ProbeResult.unidentified());
     }
 
     private Inspection observeHost(

@@ -10,6 +10,11 @@ public sealed interface ProbeResult {
     /// The endpoint returned no status within the deadline.
     record NoResponse(String reason) implements ProbeResult {}
 
+    /// The result for a response that is discarded, because it may be from another cluster.
+    static ProbeResult unidentified() {
+        return new NoResponse("cannot identify the responding etcd while a host is unreachable");
+    }
+
     /// A member of another cluster responded.
     ///
     /// @param clusterId the ID of that cluster

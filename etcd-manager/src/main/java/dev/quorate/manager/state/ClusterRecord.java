@@ -35,6 +35,9 @@ public record ClusterRecord(
     /// @param superseded all earlier incarnations. They are listed because an unknown incarnation
     ///   may be newer than this record, if the state directory was recovered from a copy.
     /// @param previous the state that an undo returns to
+    /// @param source for an undo, the state that it restores
+    /// @param held the backups that were saved by this restore, or by unfinished ones before it
+    /// @param expired the backups whose holds are released when this restore finishes
     public record InPlace(
             Instant at,
             String request,
@@ -43,7 +46,10 @@ public record ClusterRecord(
             long revision,
             long served,
             List<String> superseded,
-            Previous previous) {}
+            Previous previous,
+            Optional<Previous> source,
+            List<String> held,
+            List<String> expired) {}
 
     /// The state of a cluster before an in-place restore.
     ///

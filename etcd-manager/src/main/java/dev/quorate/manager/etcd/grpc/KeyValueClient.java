@@ -75,6 +75,9 @@ public final class KeyValueClient implements AutoCloseable {
     public static KeyValueClient of(
             List<Endpoint> endpoints, ClientCredentials credentials, Duration deadline)
             throws EtcdException {
+        if (endpoints.isEmpty()) {
+            throw new EtcdException(EtcdException.Kind.UNREACHABLE, "no member can be reached");
+        }
         var where = endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(","));
         // jetcd's own login reads the password once, and fails if authentication is disabled.
         var login = new PasswordLogin(credentials.login());
