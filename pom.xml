@@ -50,6 +50,8 @@
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <jetcd.version>0.8.7</jetcd.version>
         <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
+        <jte.version>3.2.5</jte.version>
+        <htmx.version>2.0.10</htmx.version>
         <jspecify.version>1.0.0</jspecify.version>
         <logback.version>1.6.6</logback.version>
         <prometheus.version>1.10.0</prometheus.version>
@@ -233,6 +235,16 @@
                 <groupId>org.hdrhistogram</groupId>
                 <artifactId>HdrHistogram</artifactId>
                 <version>${hdrhistogram.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>gg.jte</groupId>
+                <artifactId>jte-runtime</artifactId>
+                <version>${jte.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.webjars.npm</groupId>
+                <artifactId>htmx.org</artifactId>
+                <version>${htmx.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.quartz-scheduler</groupId>

@@ -42,6 +42,15 @@
             <groupId>org.hdrhistogram</groupId>
             <artifactId>HdrHistogram</artifactId>
         </dependency>
+        <!-- Renders the dashboard's templates, and refreshes its pages in the browser. -->
+        <dependency>
+            <groupId>gg.jte</groupId>
+            <artifactId>jte-runtime</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>org.webjars.npm</groupId>
+            <artifactId>htmx.org</artifactId>
+        </dependency>
         <!-- Runs the daemon's scheduled jobs. -->
         <dependency>
             <groupId>org.quartz-scheduler</groupId>
@@ -72,6 +81,25 @@
             </resource>
         </resources>
         <plugins>
+            <plugin>
+                <!-- Turns the dashboard's templates into Java sources, so that the compiler checks them. -->
+                <groupId>gg.jte</groupId>
+                <artifactId>jte-maven-plugin</artifactId>
+                <version>${jte.version}</version>
+                <executions>
+                    <execution>
+                        <goals>
+                            <goal>generate</goal>
+                        </goals>
+                        <configuration>
+                            <sourceDirectory>${project.basedir}/src/main/jte</sourceDirectory>
+                            <contentType>Html</contentType>
+                            <packageName>dev.quorate.web.pages</packageName>
+                            <trimControlStructures>true</trimControlStructures>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-shade-plugin</artifactId>

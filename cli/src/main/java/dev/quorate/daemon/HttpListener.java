@@ -17,9 +17,9 @@ import dev.quorate.daemon.metrics.MetricsRoutes;
 import dev.quorate.web.AccessControl;
 import dev.quorate.web.Api;
 import dev.quorate.web.Handler;
-import dev.quorate.web.Response;
 import dev.quorate.web.ServerCertificate;
 import dev.quorate.web.WebServer;
+import dev.quorate.web.pages.Pages;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,7 +61,7 @@ public final class HttpListener implements AutoCloseable {
         var live = new LiveStatus(app, metrics);
         var activity = new ActivityService(app, identities);
         var api = new Api(app, live, activity);
-        Handler pages = _ -> Response.text(404, "page not found");
+        var pages = new Pages(live, activity);
         var access = new AccessControl(new Credentials(app.stateRoot(), app.clock()), certificate);
         Handler restricted = request -> (Api.covers(request) ? api : pages).handle(request);
         return new HttpListener(

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /// An item in a cluster's history: a journaled operation, or an event such as a pause or a refusal
 /// by the daemon.
@@ -32,10 +33,19 @@ public record HistoryItem(
         String result,
         long stepsDone,
         List<Entry> entries) {
+    /// The kinds of events whose text already names the kind.
+    private static final Set<String> SELF_EXPLANATORY = Set.of("pause", "resume", "maintenance");
 
     /// A journal entry for the start, success or failure of a step.
     public record Entry(
             Instant at, String type, String step, String reason, Map<String, String> evidence) {}
+
+    /// Returns an operation's command, or an event's text with its kind and error code.
+    public String title() {
+        return id.isPresent() || SELF_EXPLANATORY.contains(kind)
+                ? command
+                : (kind + " " + code).strip() + ": " + command;
+    }
 
     static HistoryItem of(Operation operation) {
         var entries =

@@ -3,6 +3,7 @@ package dev.quorate.app.status;
 import dev.quorate.manager.spec.ClusterSpec;
 
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -60,6 +61,29 @@ public record ClusterStatus(
                         .sorted()
                         .reduce((one, other) -> one + "/" + other)
                         .orElse("unknown");
+    }
+
+    public boolean has(Condition.Type type) {
+        return conditions.stream().anyMatch(condition -> condition.type() == type);
+    }
+
+    /// Returns the healthy voters, such as `2/3`, or `at least 2/3` if some only did not answer
+    /// this machine.
+    public String healthyVoters() {
+        var lowerBound =
+                quorum.healthy() > 0
+                        && quorum.healthy() < quorum.voters()
+                        && (has(Condition.Type.MEMBER_UNREACHABLE)
+                                || (quorum.failureTolerance() < 0
+                                        && !has(Condition.Type.QUORUM_LOST)));
+        return (lowerBound ? "at least " : "") + quorum.healthy() + "/" + quorum.voters();
+    }
+
+    /// Returns the size of the largest database, because etcd enforces the quota per member.
+    public Optional<Long> databaseSize() {
+        return members.stream()
+                .flatMap(member -> member.dbSize().stream())
+                .max(Comparator.naturalOrder());
     }
 
     public ClusterSpec spec() {

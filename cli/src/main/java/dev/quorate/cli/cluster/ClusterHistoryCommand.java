@@ -20,7 +20,6 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
 
 /// Implements `quorate cluster history`.
 @Command(
@@ -32,9 +31,6 @@ import java.util.Set;
         },
         footer = {"  quorate cluster history prod", "  quorate cluster history prod --steps"})
 public final class ClusterHistoryCommand extends BaseCommand {
-
-    /// The kinds of events whose text already names the kind.
-    private static final Set<String> SELF_EXPLANATORY = Set.of("pause", "resume", "maintenance");
 
     @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
     private @Nullable String name;
@@ -69,7 +65,7 @@ public final class ClusterHistoryCommand extends BaseCommand {
         for (var item : items) {
             table.row(
                     Text.time(item.openedAt()),
-                    title(item),
+                    item.title(),
                     item.user(),
                     item.id().isPresent() ? Long.toString(item.stepsDone()) : "",
                     item.result());
@@ -77,19 +73,12 @@ public final class ClusterHistoryCommand extends BaseCommand {
         terminal.data(table, "No operations found.");
     }
 
-    /// Returns an operation's command, or an event's text with its kind and error code.
-    private static String title(HistoryItem item) {
-        return item.id().isPresent() || SELF_EXPLANATORY.contains(item.kind())
-                ? item.command()
-                : (item.kind() + " " + item.code()).strip() + ": " + item.command();
-    }
-
     static void printWithSteps(Terminal terminal, HistoryItem item) {
         terminal.data(
                 "%s %s by %s: %s"
                         .formatted(
                                 Text.time(item.openedAt()),
-                                title(item),
+                                item.title(),
                                 item.user(),
                                 item.result()));
         for (var entry : item.entries()) {

@@ -12,7 +12,6 @@ import dev.quorate.cli.command.Environment;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -116,10 +115,6 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         };
     }
 
-    private boolean has(Condition.Type type) {
-        return status.conditions().stream().anyMatch(condition -> condition.type() == type);
-    }
-
     private String quorum() {
         if (status.clusterId().isEmpty()) {
             return "unknown";
@@ -131,29 +126,18 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                         .findFirst()
                         .map(member -> "leader " + member.label())
                         .orElse("no leader");
-        var lowerBound =
-                quorum.healthy() > 0
-                        && quorum.healthy() < quorum.voters()
-                        && (has(Condition.Type.MEMBER_UNREACHABLE)
-                                || (quorum.failureTolerance() < 0
-                                        && !has(Condition.Type.QUORUM_LOST)));
-        return "%s%d/%d healthy, %d required, %s%s"
+        return "%s healthy, %d required, %s%s"
                 .formatted(
-                        lowerBound ? "at least " : "",
-                        quorum.healthy(),
-                        quorum.voters(),
+                        status.healthyVoters(),
                         quorum.required(),
                         leader,
                         status.confirmed() ? "" : " (the member list may be stale)");
     }
 
-    /// Reports the largest database, because etcd enforces the quota per member.
     private String database() {
         var quota = status.spec().etcd().quotaBytes();
         var revision = status.revision().map(Object::toString).orElse("unknown");
-        return status.members().stream()
-                .flatMap(member -> member.dbSize().stream())
-                .max(Comparator.naturalOrder())
+        return status.databaseSize()
                 .map(size ->
                         status.spec().external().isPresent()
                                 ? "%s, revision %s".formatted(Text.size(size), revision)

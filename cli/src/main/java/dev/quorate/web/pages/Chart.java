@@ -1,0 +1,356 @@
+package dev.quorate.web.pages;
+
+import dev.quorate.Text;
+import dev.quorate.app.activity.ActivitySeries;
+import dev.quorate.app.activity.ActivitySeries.Bucket;
+import dev.quorate.app.activity.ActivitySeries.Writes;
+import dev.quorate.app.activity.RecoveryTimeline;
+import dev.quorate.web.pages.Frame.Link;
+import dev.quorate.web.pages.Lane.Box;
+import dev.quorate.web.pages.Lane.Point;
+import dev.quorate.web.pages.Lane.Target;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+
+/// Lays out a cluster's activity and recovery timeline along one time axis.
+///
+/// @param range the requested range, which the series extends to whole buckets
+/// @param recoveryUrl the page that shows restore plans
+record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
+    static final int BUCKETS = 150;
+
+    /// Points that would hide each other are drawn as one. This many fit across the chart.
+    private static final int POINTS_MAX = 48;
+
+    private static final int TICKS_MAX = 8;
+    private static final int SPIKES = 3;
+
+    /// A label of the time axis, which links to the interval around it.
+    ///
+    /// @param minor whether narrow screens omit it
+    record Tick(String x, String text, boolean minor, String query) {}
+
+    List<Tick> ticks() {
+        var minutes = Duration.between(series.from(), series.to()).toMinutes();
+        var step =
+                LongStream.of(1, 2, 5, 10, 15, 30, 60, 120, 240, 360, 720, 1440, 2880, 5760, 10_080)
+                                .filter(each -> minutes <= each * TICKS_MAX)
+                                .findFirst()
+                                .orElse(20_160)
+                        * 60;
+        var ticks = new ArrayList<Tick>();
+        for (var at = Math.ceilDiv(series.from().getEpochSecond(), step) * step;
+                at < series.to().getEpochSecond();
+                at += step) {
+            var time = Instant.ofEpochSecond(at);
+            var text = TimeRange.format(at % 86_400 == 0 ? "MMM d" : "HH:mm").format(time);
+            var zoomed = TimeRange.fixed(time.minusSeconds(step), Duration.ofSeconds(2 * step));
+            ticks.add(new Tick(x(time), text, at / step % 2 != 0, zoomed.query()));
+        }
+        return ticks;
+    }
+
+    /// Returns the position of a time, or empty if it is outside the chart.
+    Optional<String> position(Instant time) {
+        return shows(time, time) ? Optional.of(x(time)) : Optional.empty();
+    }
+
+    Lane database() {
+        var largest =
+                series.buckets().stream()
+                        .mapToLong(bucket -> bucket.databaseBytes().orElse(0L))
+                        .max()
+                        .orElse(0);
+        var unit = Long.highestOneBit(Math.max(largest, 2048)) / 2;
+        var top = (largest / unit + 1) * unit;
+        var lane =
+                new Lane(
+                        "Database size",
+                        largest == 0
+                                ? List.of("", "", "0")
+                                : List.of(Text.size(top), Text.size(top / 2), "0"));
+        for (var bucket : series.buckets()) {
+            bucket.databaseBytes()
+                    .ifPresentOrElse(
+                            size -> {
+                                var used = bucket.inUseBytes().orElse(0L);
+                                lane.boxes().add(box(bucket, (double) size / top, "soft accent"));
+                                lane.boxes().add(box(bucket, (double) used / top, "area accent"));
+                                lane.targets()
+                                        .add(
+                                                new Target(
+                                                        x(bucket.start()),
+                                                        width(bucket),
+                                                        "%s: %s, %s in use"
+                                                                .formatted(
+                                                                        TimeRange.minute(
+                                                                                bucket.start()),
+                                                                        Text.size(size),
+                                                                        Text.size(used)),
+                                                        null));
+                            },
+                            () -> lane.boxes().add(box(bucket, 1, "unknown")));
+        }
+        return lane;
+    }
+
+    Lane puts() {
+        return counts("Puts", Writes::peakPuts, "accent", bucket -> planUrl(bucket.start()));
+    }
+
+    Lane deletes() {
+        return counts(
+                "Deletes",
+                Writes::peakDeletes,
+                "deletes",
+                bucket -> peakDeletes(bucket) > 0 ? deletionsUrl(bucket) : planUrl(bucket.start()));
+    }
+
+    /// Draws the busiest minute of each bucket, because an average would hide a mass deletion.
+    private Lane counts(
+            String noun, ToLongFunction<Writes> peak, String color, Function<Bucket, String> url) {
+        var largest =
+                series.buckets().stream()
+                        .flatMap(bucket -> bucket.writes().stream())
+                        .mapToLong(peak)
+                        .max()
+                        .orElse(0);
+        var power = (long) Math.pow(10, Long.toString(largest).length() - 1);
+        var top =
+                LongStream.of(2, 4, 6, 10)
+                        .map(each -> each * power)
+                        .filter(each -> each >= largest)
+                        .findFirst()
+                        .orElseThrow();
+        var title =
+                noun
+                        + " per minute"
+                        + (series.stepSeconds().toMinutes() > 1
+                                ? " (peak of each " + Text.age(series.stepSeconds()) + ")"
+                                : "");
+        var lane = new Lane(title, List.of(Text.number(top), Text.number(top / 2), "0"));
+        for (var bucket : series.buckets()) {
+            var tooltip = TimeRange.minute(bucket.start()) + ": ";
+            if (bucket.writes().isEmpty()) {
+                lane.boxes().add(box(bucket, 1, "unknown"));
+                tooltip += "not observed";
+            } else {
+                var writes = bucket.writes().get();
+                lane.boxes()
+                        .add(
+                                box(
+                                        bucket,
+                                        (double) peak.applyAsLong(writes) / top,
+                                        (writes.late() > 0 ? "soft " : "area ") + color));
+                tooltip +=
+                        Text.number(peak.applyAsLong(writes))
+                                + " per minute"
+                                + (writes.late() > 0
+                                        ? "; "
+                                                + Text.count(writes.late(), "change")
+                                                + " made earlier"
+                                        : "");
+            }
+            lane.targets()
+                    .add(new Target(x(bucket.start()), width(bucket), tooltip, url.apply(bucket)));
+        }
+        return lane;
+    }
+
+    /// Returns links to the minutes with the most deletes, whose bars are too narrow for a finger.
+    List<Link> spikes() {
+        return series.buckets().stream()
+                .filter(bucket -> peakDeletes(bucket) > 0)
+                .sorted(Comparator.comparingLong(Chart::peakDeletes).reversed())
+                .limit(SPIKES)
+                .map(bucket ->
+                        new Link(
+                                "%s at %s"
+                                        .formatted(
+                                                Text.number(peakDeletes(bucket)),
+                                                TimeRange.minute(bucket.start())),
+                                deletionsUrl(bucket),
+                                false))
+                .toList();
+    }
+
+    private static long peakDeletes(Bucket bucket) {
+        return bucket.writes().map(Writes::peakDeletes).orElse(0L);
+    }
+
+    List<Lane> recovery(RecoveryTimeline timeline) {
+        return List.of(
+                puts(),
+                deletes(),
+                coverage(timeline),
+                snapshots(timeline),
+                drills(timeline),
+                lineages(timeline));
+    }
+
+    private Lane coverage(RecoveryTimeline timeline) {
+        var lane = new Lane("Archive", List.of());
+        for (var covered : timeline.coverage()) {
+            span(lane, covered.from(), covered.to(), "area ok", "");
+        }
+        for (var bucket : series.buckets()) {
+            // The start of a bucket may be just outside the range that is drawn in it.
+            timeline.coverage().stream()
+                    .filter(covered ->
+                            covered.from().isBefore(end(bucket))
+                                    && !covered.to().isBefore(bucket.start()))
+                    .map(covered ->
+                            covered.from().isAfter(bucket.start())
+                                    ? covered.from()
+                                    : bucket.start())
+                    .findFirst()
+                    .ifPresent(time ->
+                            lane.targets()
+                                    .add(
+                                            new Target(
+                                                    x(bucket.start()),
+                                                    width(bucket),
+                                                    "Plan a restore to " + TimeRange.second(time),
+                                                    planUrl(time))));
+        }
+        var lost = timeline.gaps().stream().filter(gap -> !gap.intended()).toList();
+        lost.forEach(gap -> span(lane, gap.from(), gap.to(), "soft bad", ""));
+        for (var gap : lost) {
+            if (shows(gap.from(), gap.to())) {
+                var middle = percent((fraction(gap.from()) + fraction(gap.to())) / 2);
+                lane.points()
+                        .add(
+                                new Point(
+                                        middle,
+                                        Mark.BAD,
+                                        "Gap: " + String.join("; ", gap.reasons()),
+                                        null));
+            }
+        }
+        return lane;
+    }
+
+    private Lane snapshots(RecoveryTimeline timeline) {
+        return points(
+                "Snapshots",
+                timeline.snapshots(),
+                RecoveryTimeline.Snapshot::takenAt,
+                each ->
+                        new Point(
+                                x(each.takenAt()),
+                                Mark.of(each),
+                                "Snapshot %s: %s%s"
+                                        .formatted(
+                                                each.id(),
+                                                each.level(),
+                                                each.suspect() ? ", suspect" : ""),
+                                planUrl(each.takenAt())));
+    }
+
+    private Lane drills(RecoveryTimeline timeline) {
+        return points(
+                "Drills",
+                timeline.drills(),
+                RecoveryTimeline.Drill::at,
+                each ->
+                        new Point(
+                                x(each.at()),
+                                Mark.of(each),
+                                "Drill at %s: %s"
+                                        .formatted(
+                                                TimeRange.minute(each.at()),
+                                                each.problem().orElse("passed")),
+                                null));
+    }
+
+    /// Of points that are close together, draws the worst.
+    private <T> Lane points(
+            String title, List<T> items, Function<T, Instant> time, Function<T, Point> point) {
+        var lane = new Lane(title, List.of());
+        var groups =
+                items.stream()
+                        .filter(item -> shows(time.apply(item), time.apply(item)))
+                        .collect(
+                                Collectors.groupingBy(
+                                        item -> (int) (fraction(time.apply(item)) * POINTS_MAX),
+                                        TreeMap::new,
+                                        Collectors.mapping(point, Collectors.toList())));
+        for (var group : groups.values()) {
+            var worst = group.stream().min(Comparator.comparing(Point::mark)).orElseThrow();
+            var others =
+                    group.size() > 1 ? " (and %d more; zoom in)".formatted(group.size() - 1) : "";
+            lane.points()
+                    .add(new Point(worst.x(), worst.mark(), worst.tooltip() + others, worst.url()));
+        }
+        return lane;
+    }
+
+    private Lane lineages(RecoveryTimeline timeline) {
+        var lane = new Lane("Lineage", List.of());
+        timeline.lineages()
+                .forEach(lineage ->
+                        span(lane, lineage.from(), lineage.to(), "lineage", lineage.id()));
+        return lane;
+    }
+
+    private void span(Lane lane, Instant from, Instant to, String style, String text) {
+        if (shows(from, to)) {
+            lane.boxes()
+                    .add(
+                            new Box(
+                                    x(from),
+                                    percent(Math.max(0.002, fraction(to) - fraction(from))),
+                                    1,
+                                    style,
+                                    text));
+        }
+    }
+
+    String planUrl(Instant time) {
+        return "%s?%s&at=%s#plan".formatted(recoveryUrl, range.query(), time);
+    }
+
+    private String deletionsUrl(Bucket bucket) {
+        return "%s?%s&at=%s&until=%s#plan"
+                .formatted(recoveryUrl, range.query(), bucket.start(), end(bucket));
+    }
+
+    private Box box(Bucket bucket, double level, String style) {
+        return new Box(x(bucket.start()), width(bucket), level, style, "");
+    }
+
+    private Instant end(Bucket bucket) {
+        return bucket.start().plus(series.stepSeconds());
+    }
+
+    private boolean shows(Instant from, Instant to) {
+        return !to.isBefore(series.from()) && !from.isAfter(series.to());
+    }
+
+    private String width(Bucket bucket) {
+        return percent(fraction(end(bucket)) - fraction(bucket.start()));
+    }
+
+    private String x(Instant time) {
+        return percent(fraction(time));
+    }
+
+    private double fraction(Instant time) {
+        double whole = Duration.between(series.from(), series.to()).toSeconds();
+        return Math.clamp(Duration.between(series.from(), time).toSeconds() / whole, 0, 1);
+    }
+
+    static String percent(double fraction) {
+        return Math.round(fraction * 100_000) / 1000.0 + "%";
+    }
+}

@@ -1,0 +1,232 @@
+package dev.quorate.web.pages;
+
+import dev.quorate.Text;
+import dev.quorate.app.activity.KeyUsage;
+import dev.quorate.app.activity.RecoveryPlan;
+import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.Condition.Type;
+import dev.quorate.app.status.RecoveryStatus;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// One value of a cluster's status, shown as a table cell or as a tile.
+///
+/// @param mark present if the value needs attention
+record Fact(String label, String value, String detail, Optional<Mark> mark) {
+    /// The share of the quota from which a database is marked.
+    private static final int QUOTA_WARNING_PERCENT = 80;
+
+    private static final String UNKNOWN = "unknown";
+
+    Fact(String label, String value, String detail) {
+        this(label, value, detail, Optional.empty());
+    }
+
+    /// Returns the columns of the overview.
+    static List<Fact> summary(ClusterStatus status) {
+        return List.of(
+                quorum(status),
+                new Fact("Version", status.etcdVersion(), status.mode()),
+                database(status),
+                rpo(status),
+                window(status),
+                drill(status),
+                certificates(status));
+    }
+
+    static List<Fact> recovery(ClusterStatus status) {
+        return List.of(
+                rpo(status),
+                window(status),
+                archiving(status),
+                snapshot(status.protection()),
+                drill(status));
+    }
+
+    static List<Fact> keys(Optional<ClusterStatus> status, KeyUsage usage) {
+        var total = usage.snapshot().map(KeyUsage.Snapshot::total);
+        var facts = new ArrayList<Fact>();
+        status.ifPresent(known -> facts.addAll(List.of(database(known), reclaimable(known))));
+        facts.add(
+                new Fact(
+                        "Current keys",
+                        total.map(size -> Text.size(size.bytes())).orElse(UNKNOWN),
+                        total.map(size -> Text.count(size.keys(), "key")).orElse("")));
+        facts.add(
+                new Fact(
+                        "Old versions",
+                        total.map(size -> Text.size(size.historyBytes())).orElse(UNKNOWN),
+                        "freed by compaction"));
+        return facts;
+    }
+
+    static List<Fact> plan(RecoveryPlan.Point point) {
+        return List.of(
+                new Fact(
+                        "Restore point",
+                        "revision " + point.revision(),
+                        point.time().map(time -> TimeRange.second(time) + " UTC").orElse("")),
+                new Fact(
+                        "Estimated time",
+                        Text.duration(point.estimateSeconds()),
+                        "for the whole cluster" + (point.measured() ? "" : "; not measured yet")),
+                new Fact("Download", Text.size(point.bytes()), "starts from " + point.backup()));
+    }
+
+    /// Formats a rate so that rare writes do not appear as none.
+    static String rate(double perMinute) {
+        return perMinute > 0 && perMinute < 1 ? "<1" : Text.number(Math.round(perMinute));
+    }
+
+    private static Fact quorum(ClusterStatus status) {
+        if (status.clusterId().isEmpty()) {
+            return new Fact("Quorum", UNKNOWN, "");
+        }
+        var quorum = status.quorum();
+        return new Fact("Quorum", status.healthyVoters(), quorum.required() + " required")
+                .markedIf(quorum.healthy() < quorum.voters(), Mark.WARNING)
+                .markedFor(status, Type.QUORUM_LOST);
+    }
+
+    private static Fact database(ClusterStatus status) {
+        var size = status.databaseSize();
+        if (size.isEmpty() || status.spec().external().isPresent()) {
+            return new Fact(
+                    "Database",
+                    size.map(Text::size).orElse(UNKNOWN),
+                    size.isEmpty() ? "" : "quota unknown");
+        }
+        var quota = status.spec().etcd().quotaBytes();
+        var percent = size.get() * 100 / quota;
+        return new Fact(
+                        "Database",
+                        Text.size(size.get()),
+                        "%s%% of %s".formatted(percent == 0 ? "<1" : percent, Text.size(quota)))
+                .markedIf(
+                        percent >= QUOTA_WARNING_PERCENT, percent >= 100 ? Mark.BAD : Mark.WARNING);
+    }
+
+    /// Returns the part of the largest database that defragmentation would free.
+    private static Fact reclaimable(ClusterStatus status) {
+        var free =
+                status.members().stream()
+                        .filter(member -> member.dbSize().equals(status.databaseSize()))
+                        .flatMap(member ->
+                                member
+                                        .dbSize()
+                                        .flatMap(size ->
+                                                member.dbSizeInUse().map(used -> size - used))
+                                        .stream())
+                        .findFirst();
+        return new Fact(
+                "Free pages", free.map(Text::size).orElse(UNKNOWN), "freed by defragmentation");
+    }
+
+    private static Fact rpo(ClusterStatus status) {
+        var objective = status.spec().objectives().rpo().map(rpo -> "objective " + Text.age(rpo));
+        return new Fact(
+                        "RPO",
+                        Text.age(status.protection().rpo()),
+                        objective.orElse("no objective"))
+                .markedFor(status, Type.RPO_MISSED);
+    }
+
+    private static Fact window(ClusterStatus status) {
+        var recovery = status.protection();
+        if (recovery.window().isEmpty()) {
+            return new Fact("Recovery window", recovery.newest().isEmpty() ? "none" : UNKNOWN, "")
+                    .markedIf(recovery.newest().isEmpty(), Mark.WARNING);
+        }
+        var window = recovery.window().get();
+        // Revisions that retention removed are not gaps.
+        var gaps = window.gaps().stream().filter(gap -> !gap.intended()).count();
+        var length = Duration.between(window.start(), recovery.windowEnd().orElseThrow());
+        return new Fact(
+                        "Recovery window",
+                        Text.age(length),
+                        gaps > 0
+                                ? "after " + Text.count(gaps, "gap")
+                                : "from " + TimeRange.minute(window.start()))
+                .markedIf(gaps > 0, Mark.WARNING);
+    }
+
+    private static Fact archiving(ClusterStatus status) {
+        var recovery = status.protection();
+        var state =
+                status.spec().backup().archive().isEmpty()
+                        ? "disabled"
+                        : recovery.archiveProblem().isPresent()
+                                ? "failing"
+                                : recovery.archiving() ? "running" : "not running";
+        return new Fact(
+                        "Archiving",
+                        state,
+                        recovery.archivedRevision()
+                                .map(revision -> "up to revision " + revision)
+                                .orElse(""))
+                .markedFor(status, Type.ARCHIVE_FAILING);
+    }
+
+    private static Fact snapshot(RecoveryStatus recovery) {
+        return recovery.newest()
+                .map(newest ->
+                        new Fact(
+                                "Last snapshot",
+                                recovery.ago(newest.takenAt()),
+                                "verified: " + newest.level()))
+                .orElse(new Fact("Last snapshot", "none", "", Optional.of(Mark.WARNING)));
+    }
+
+    private static Fact drill(ClusterStatus status) {
+        var recovery = status.protection();
+        return recovery.drill()
+                .map(last ->
+                        new Fact(
+                                "Last drill",
+                                last.problem().isPresent() ? "failed" : "passed",
+                                recovery.ago(last.at())
+                                        + (last.problem().isPresent()
+                                                ? ""
+                                                : ", took "
+                                                        + Text.duration(
+                                                                Duration.ofMillis(
+                                                                        last.tookMillis())))))
+                .orElse(new Fact("Last drill", "never", ""))
+                .markedFor(status, Type.DRILL_FAILED)
+                .markedFor(status, Type.RTO_MISSED);
+    }
+
+    private static Fact certificates(ClusterStatus status) {
+        var expiry = status.certs().earliestExpiry().map(Instant::parse);
+        var left = expiry.map(time -> Duration.between(status.protection().now(), time));
+        var value =
+                left.map(time ->
+                        time.isNegative()
+                                ? "expired"
+                                : time.toDays() > 2
+                                        ? time.toDays() + "d left"
+                                        : Text.age(time) + " left");
+        return new Fact(
+                        "Certificates",
+                        value.orElse(UNKNOWN),
+                        expiry.map(TimeRange::day).orElse(""))
+                .markedFor(status, Type.CERTIFICATE_EXPIRING)
+                .markedFor(status, Type.CERTIFICATE_INVALID);
+    }
+
+    private Fact markedFor(ClusterStatus status, Type type) {
+        return status.conditions().stream()
+                .filter(condition -> condition.type() == type)
+                .findFirst()
+                .map(condition -> markedIf(true, Mark.of(condition)))
+                .orElse(this);
+    }
+
+    private Fact markedIf(boolean applies, Mark wanted) {
+        return applies ? new Fact(label, value, detail, Optional.of(wanted)) : this;
+    }
+}

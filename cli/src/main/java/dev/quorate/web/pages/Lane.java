@@ -1,0 +1,39 @@
+package dev.quorate.web.pages;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// One row of a chart, as `chart.jte` draws it. Horizontal positions are SVG percentages.
+///
+/// @param scale the labels of the vertical axis, top first; empty for a row of spans or points
+record Lane(
+        String title,
+        List<String> scale,
+        List<Box> boxes,
+        List<Target> targets,
+        List<Point> points) {
+    /// @param level the height as a fraction of the row
+    /// @param style classes in `dashboard.css`
+    record Box(String x, String width, double level, String style, String text) {}
+
+    /// An area with a tooltip, and with a link unless `url` is null.
+    record Target(String x, String width, String tooltip, @Nullable String url) {}
+
+    record Point(String x, Mark mark, String tooltip, @Nullable String url) {}
+
+    Lane(String title, List<String> scale) {
+        this(title, scale, new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    }
+
+    /// Returns the height in pixels.
+    int height() {
+        return scale.isEmpty() ? 16 : 84;
+    }
+
+    /// Returns the height of a box in pixels. A value above 0 is always visible.
+    int height(Box box) {
+        return (int) Math.ceil(box.level() * height());
+    }
+}

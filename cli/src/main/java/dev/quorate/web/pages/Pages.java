@@ -1,0 +1,245 @@
+package dev.quorate.web.pages;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.Errors;
+import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.activity.BackupDay;
+import dev.quorate.app.activity.RecoveryTimeline;
+import dev.quorate.app.cluster.OperationService;
+import dev.quorate.app.status.LiveStatus;
+import dev.quorate.web.Handler;
+import dev.quorate.web.Request;
+import dev.quorate.web.Response;
+import dev.quorate.web.pages.Frame.Link;
+
+import gg.jte.ContentType;
+import gg.jte.TemplateEngine;
+import gg.jte.output.StringOutput;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.stream.Stream;
+
+/// Serves the dashboard. Pages read only local files. A restore plan reads the backup store, so the
+/// browser loads it separately and only once.
+public record Pages(LiveStatus live, ActivityService activity) implements Handler {
+    private static final TemplateEngine TEMPLATES =
+            TemplateEngine.createPrecompiled(
+                    null,
+                    ContentType.Html,
+                    Pages.class.getClassLoader(),
+                    Pages.class.getPackageName());
+
+    @Override
+    public Response handle(Request request) throws IOException, InterruptedException {
+        var path = request.segments();
+        try {
+            if (path.isEmpty()) {
+                return overview();
+            } else if (path.size() == 2 && path.getFirst().equals("assets")) {
+                return asset(path.get(1));
+            } else if (path.size() >= 2 && path.getFirst().equals("clusters")) {
+                var name = path.get(1);
+                return switch (String.join("/", path.subList(2, path.size()))) {
+                    case "" -> cluster(live.cluster(name), request);
+                    case "recovery" -> recovery(live.cluster(name), request);
+                    case "plan" -> plan(name, request);
+                    case "keys" -> keys(live.cluster(name));
+                    default -> notFound();
+                };
+            }
+            return notFound();
+        } catch (OperatorException | IOException | UncheckedIOException e) {
+            var error = Errors.toOperatorException(e);
+            return error(Response.status(error), error.problem(), error.remedy());
+        }
+    }
+
+    private Response overview() throws IOException, InterruptedException {
+        var rows = new ArrayList<OverviewRow>();
+        for (var entry : live.all()) {
+            rows.add(OverviewRow.of(entry, backupDays(entry.name()), now()));
+        }
+        rows.sort(OverviewRow.PROBLEMS_FIRST);
+        var oldest =
+                rows.stream()
+                        .flatMap(row -> row.entry().probedAt().stream())
+                        .min(Comparator.naturalOrder());
+        var frame =
+                new Frame("Clusters", "/", List.of(new Link("Overview", "/", true)), oldest, now());
+        return render(200, "overview", Map.of("frame", frame, "rows", rows));
+    }
+
+    private List<BackupDay> backupDays(String name) {
+        try {
+            return activity.backupDays(name);
+        } catch (OperatorException | IOException | UncheckedIOException unreadable) {
+            // The cluster's row reports the error, and the other clusters must stay visible.
+            return List.of();
+        }
+    }
+
+    private Response cluster(LiveStatus.Entry entry, Request request) throws IOException {
+        var chart = chart(entry, activity.timeline(entry.name()), request);
+        try (var cluster = live.app().open(entry.name())) {
+            var history = new OperationService(live.app()).history(cluster).reversed();
+            var frame = frame(entry, "Cluster", "?" + chart.range().query());
+            return render(
+                    200,
+                    "cluster",
+                    Map.of("frame", frame, "entry", entry, "chart", chart, "history", history));
+        }
+    }
+
+    private Response recovery(LiveStatus.Entry entry, Request request) throws IOException {
+        var timeline = activity.timeline(entry.name());
+        var chart = chart(entry, timeline, request);
+        var at = TimeRange.instant(request, "at");
+        var selection =
+                at.map(time -> "&at=" + time).orElse("")
+                        + TimeRange.instant(request, "until")
+                                .map(time -> "&until=" + time)
+                                .orElse("");
+        var frame = frame(entry, "Recovery", "?" + chart.range().query() + selection);
+        return render(
+                200,
+                "recovery",
+                Map.of(
+                        "frame",
+                        frame,
+                        "entry",
+                        entry,
+                        "chart",
+                        chart,
+                        "timeline",
+                        timeline,
+                        "at",
+                        at,
+                        "selection",
+                        selection));
+    }
+
+    /// Plans a restore of the time `at` or, with `until`, of the deletions between the two.
+    private Response plan(String name, Request request) throws InterruptedException {
+        var at = TimeRange.instant(request, "at").orElse(now());
+        var until = TimeRange.instant(request, "until");
+        try {
+            var plan =
+                    until.isPresent()
+                            ? activity.planBeforeDeletions(name, at, until.get())
+                            : activity.planAt(name, at);
+            return render(200, "plan", Map.of("plan", plan, "now", now()));
+        } catch (OperatorException | IOException | UncheckedIOException e) {
+            // htmx shows only successful responses.
+            var error = Errors.toOperatorException(e);
+            return render(
+                    200, "problem", Map.of("problem", error.problem(), "remedy", error.remedy()));
+        }
+    }
+
+    private Response keys(LiveStatus.Entry entry) throws IOException {
+        return render(
+                200,
+                "keys",
+                Map.of(
+                        "frame",
+                        frame(entry, "Keys", ""),
+                        "entry",
+                        entry,
+                        "usage",
+                        activity.keys(entry.name())));
+    }
+
+    private Chart chart(LiveStatus.Entry entry, RecoveryTimeline timeline, Request request)
+            throws IOException {
+        var oldest =
+                Stream.concat(
+                                entry.status().stream()
+                                        .map(status -> status.protection().createdAt()),
+                                timeline.snapshots().stream()
+                                        .map(RecoveryTimeline.Snapshot::takenAt))
+                        .min(Comparator.naturalOrder());
+        var range = TimeRange.of(request, now(), oldest);
+        return new Chart(
+                range,
+                activity.series(entry.name(), range.from(), range.to(), Chart.BUCKETS),
+                "/clusters/" + entry.name() + "/recovery");
+    }
+
+    private Frame frame(LiveStatus.Entry entry, String tab, String query) {
+        var base = "/clusters/" + entry.name();
+        var tabs =
+                List.of(
+                        new Link("Overview", "/", false),
+                        new Link("Cluster", base, tab.equals("Cluster")),
+                        new Link("Recovery", base + "/recovery", tab.equals("Recovery")),
+                        new Link("Keys", base + "/keys", tab.equals("Keys")));
+        var url = tabs.stream().filter(Link::active).findFirst().orElseThrow().url() + query;
+        return new Frame(entry.name() + " · " + tab, url, tabs, entry.probedAt(), now());
+    }
+
+    private Response asset(String name) throws IOException {
+        return switch (name) {
+            case "dashboard.css" -> resource(name, "text/css; charset=utf-8");
+            case "dashboard.js" -> resource(name, "text/javascript; charset=utf-8");
+            case "icon.svg" -> resource(name, "image/svg+xml");
+            case "htmx.js" -> resource(htmxPath(), "text/javascript; charset=utf-8");
+            default -> notFound();
+        };
+    }
+
+    /// The path in a WebJar contains its version, which only the POM should name.
+    private static String htmxPath() throws IOException {
+        try (var in = open("/META-INF/maven/org.webjars.npm/htmx.org/pom.properties")) {
+            var properties = new Properties();
+            properties.load(in);
+            return "/META-INF/resources/webjars/htmx.org/%s/dist/htmx.min.js"
+                    .formatted(properties.getProperty("version"));
+        }
+    }
+
+    private static Response resource(String name, String type) throws IOException {
+        try (var in = open(name)) {
+            return Response.of(200, type, in.readAllBytes());
+        }
+    }
+
+    private static InputStream open(String resource) {
+        return Objects.requireNonNull(Pages.class.getResourceAsStream(resource), resource);
+    }
+
+    private Response notFound() {
+        return error(404, "page not found", "");
+    }
+
+    private Response error(int status, String problem, String remedy) {
+        var frame =
+                new Frame(
+                        "Error",
+                        null,
+                        List.of(new Link("Overview", "/", false)),
+                        Optional.empty(),
+                        now());
+        return render(
+                status, "error", Map.of("frame", frame, "problem", problem, "remedy", remedy));
+    }
+
+    static Response render(int status, String template, Map<String, Object> parameters) {
+        var output = new StringOutput();
+        TEMPLATES.render(template + ".jte", parameters, output);
+        return Response.html(status, output.toString());
+    }
+
+    private Instant now() {
+        return live.app().clock().instant();
+    }
+}

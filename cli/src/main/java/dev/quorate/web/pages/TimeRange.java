@@ -1,0 +1,154 @@
+package dev.quorate.web.pages;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.web.Request;
+import dev.quorate.web.pages.Frame.Link;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The time range of a page's charts. It is part of the URL, so zooming is following a link.
+///
+/// @param preset whether the range ends now and moves with each refresh
+record TimeRange(Instant from, Instant to, boolean preset) {
+    private static final List<Duration> PRESETS =
+            Stream.of("PT15M", "PT1H", "PT6H", "P1D", "P7D", "P14D").map(Duration::parse).toList();
+    private static final Duration SHORTEST = Duration.ofMinutes(5);
+    private static final Duration LONGEST = Duration.ofDays(90);
+    private static final DateTimeFormatter SECOND = format("uuuu-MM-dd HH:mm:ss");
+    private static final DateTimeFormatter MINUTE = format("MMM d HH:mm");
+    private static final DateTimeFormatter DAY = format("uuuu-MM-dd");
+
+    /// Reads `range`, or `from` and `to`. The default is a day, or less for a younger cluster.
+    static TimeRange of(Request request, Instant now, Optional<Instant> oldest) {
+        var from = instant(request, "from");
+        if (from.isPresent()) {
+            return fixed(
+                    from.get(), Duration.between(from.get(), instant(request, "to").orElse(now)));
+        }
+        var length =
+                request.parameter("range")
+                        .map(name ->
+                                PRESETS.stream()
+                                        .filter(preset -> Text.age(preset).equals(name))
+                                        .findFirst()
+                                        .orElseThrow(() ->
+                                                invalid(
+                                                        "range",
+                                                        name,
+                                                        "one of "
+                                                                + String.join(
+                                                                        ", ",
+                                                                        PRESETS.stream()
+                                                                                .map(Text::age)
+                                                                                .toList()))))
+                        .or(() ->
+                                PRESETS.stream()
+                                        .filter(preset ->
+                                                preset.toDays() < 1
+                                                        && oldest.filter(
+                                                                        now.minus(preset)::isBefore)
+                                                                .isPresent())
+                                        .findFirst())
+                        .orElse(Duration.ofDays(1));
+        return new TimeRange(now.minus(length), now, true);
+    }
+
+    static Optional<Instant> instant(Request request, String name) {
+        return request.parameter(name)
+                .map(text -> {
+                    try {
+                        // Unlike Instant.parse, this rejects the years in which arithmetic
+                        // overflows.
+                        return Instant.ofEpochMilli(Instant.parse(text).toEpochMilli());
+                    } catch (DateTimeParseException | ArithmeticException e) {
+                        throw invalid(name, text, "a time such as 2026-12-11T09:00:00Z");
+                    }
+                });
+    }
+
+    private static OperatorException invalid(String name, String value, String expected) {
+        return new OperatorException(
+                Failure.BAD_INPUT,
+                ErrorCode.USAGE,
+                "invalid parameter %s=%s: expected %s".formatted(name, value, expected),
+                "Nothing was changed.",
+                "");
+    }
+
+    static TimeRange fixed(Instant from, Duration length) {
+        var start = from.truncatedTo(ChronoUnit.MINUTES);
+        var minutes = Math.clamp(length.toMinutes(), SHORTEST.toMinutes(), LONGEST.toMinutes());
+        return new TimeRange(start, start.plus(Duration.ofMinutes(minutes)), false);
+    }
+
+    Duration length() {
+        return Duration.between(from, to);
+    }
+
+    String query() {
+        return preset ? "range=" + Text.age(length()) : "from=%s&to=%s".formatted(from, to);
+    }
+
+    /// Returns the links that change the range.
+    ///
+    /// @param selected the time to zoom in on
+    /// @param rest further parameters for each link, each starting with `&`
+    List<Link> links(Instant now, Optional<Instant> selected, String rest) {
+        var links = new ArrayList<Link>();
+        for (var each : PRESETS) {
+            links.add(
+                    new Link(
+                            Text.age(each),
+                            "?range=" + Text.age(each) + rest,
+                            preset && each.equals(length())));
+        }
+        var half = length().dividedBy(2);
+        var focus = selected.orElse(preset ? now : from.plus(half));
+        links.add(around(focus, length().dividedBy(4), now).link("Zoom in", rest));
+        links.add(around(focus, length().multipliedBy(4), now).link("Zoom out", rest));
+        links.add(around(from, length(), now).link("Earlier", rest));
+        links.add(around(to, length(), now).link("Later", rest));
+        return links;
+    }
+
+    /// Centers a range on a time, but does not let it end after the current minute.
+    private static TimeRange around(Instant center, Duration wanted, Instant now) {
+        var length = fixed(center, wanted).length();
+        var start = center.minus(length.dividedBy(2));
+        var latest = now.plusSeconds(60).minus(length);
+        return fixed(start.isAfter(latest) ? latest : start, length);
+    }
+
+    private Link link(String text, String rest) {
+        return new Link(text, "?" + query() + rest, false);
+    }
+
+    static String second(Instant time) {
+        return SECOND.format(time);
+    }
+
+    static String minute(Instant time) {
+        return MINUTE.format(time);
+    }
+
+    static String day(Instant time) {
+        return DAY.format(time);
+    }
+
+    static DateTimeFormatter format(String pattern) {
+        return DateTimeFormatter.ofPattern(pattern, Locale.US).withZone(ZoneOffset.UTC);
+    }
+}

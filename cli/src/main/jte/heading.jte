@@ -1,0 +1,19 @@
+@import dev.quorate.Text
+@param Frame frame
+@param dev.quorate.app.status.LiveStatus.Entry entry
+!{var verdict = Verdict.of(entry, frame.now());}
+!{var staleness = Verdict.staleness(entry, frame.now());}
+<div class="row">
+  <h1>${entry.name()}</h1>
+  <a id="verdict" href="/clusters/${entry.name()}">@template.state(verdict.mark, verdict.name())</a>
+  @if(entry.status().isPresent())
+    !{var status = entry.status().get();}
+    <small>${status.mode()} · revision ${status.revision().map(String::valueOf).orElse("unknown")} · backups in ${status.backup().store()}${status.backup().encrypted() ? ", encrypted" : ""}</small>
+  @endif
+</div>
+@if(staleness.isPresent())
+  <div class="notice warn stack">
+    <p>${entry.status().isEmpty() ? "The status is unknown" : "The status is out of date"}: ${Text.printable(staleness.get())}</p>
+    @template.command("quorate cluster status -c " + entry.name())
+  </div>
+@endif

@@ -1,0 +1,68 @@
+@import dev.quorate.Text
+@param Frame frame
+@param dev.quorate.app.status.LiveStatus.Entry entry
+@param dev.quorate.app.activity.KeyUsage usage
+@template.layout(frame = frame, content = @`
+  @template.heading(frame, entry)
+  <section>@template.facts(Fact.keys(entry.status(), usage))</section>
+  @for(var notice : usage.notices())
+    <div class="notice warn stack">
+      <p>${Text.printable(notice.text())}</p>
+      @template.command(notice.command().orElse(""))
+    </div>
+  @endfor
+  @if(usage.analyzing())
+    <p class="notice">Analyzing the newest snapshot. This page shows its sizes when that has finished.</p>
+  @endif
+  <section id="prefixes">
+    <div class="row">
+      <h2>Prefixes</h2>
+      <small>
+        ${usage.snapshot().map(each -> "Sizes are from the snapshot of %s UTC (%s ago).".formatted(TimeRange.second(each.takenAt()), Text.age(java.time.Duration.between(each.takenAt(), frame.now())))).orElse("")}
+        ${usage.writesAt().map(time -> "Rates are averages over up to an hour, until " + TimeRange.second(time) + " UTC.").orElse("")}
+      </small>
+    </div>
+    @if(usage.prefixes().isEmpty())
+      <p class="muted">${usage.snapshot().isPresent() ? "The snapshot contains no keys." : "No prefixes are known yet."}</p>
+    @else
+      !{double total = Math.max(1, usage.snapshot().map(each -> each.total().bytes() + each.total().historyBytes()).orElse(0L));}
+      <table>
+        <thead><tr><th>Prefix</th><th class="share">Share of the data</th><th class="number">Keys</th><th class="number">Current</th><th class="number">Old versions</th><th class="number">Puts/min</th><th class="number">Deletes/min</th><th class="number">Written/min</th></tr></thead>
+        <tbody>
+          @for(var prefix : usage.prefixes())
+            <tr>
+              <td class="wide">@if(prefix.prefix().isEmpty())<span class="muted">other keys</span>@else<code>${Text.printable(prefix.prefix())}</code>@endif</td>
+              <td class="wide">@if(prefix.size().isPresent())
+                !{var size = prefix.size().get();}
+                <svg class="bar accent" role="img" aria-label="${Math.round(100 * (size.bytes() + size.historyBytes()) / total)}%"><rect height="100%" width="${Chart.percent((size.bytes() + size.historyBytes()) / total)}" opacity=".35"/><rect height="100%" width="${Chart.percent(size.bytes() / total)}"/></svg>
+              @endif</td>
+              <td data-label="Keys" class="number">${prefix.size().map(size -> Text.number(size.keys())).orElse("unknown")}</td>
+              <td data-label="Current" class="number">${prefix.size().map(size -> Text.size(size.bytes())).orElse("unknown")}</td>
+              <td data-label="Old versions" class="number">${prefix.size().map(size -> Text.size(size.historyBytes())).orElse("unknown")}</td>
+              <td data-label="Puts/min" class="number">${prefix.perMinute().map(rate -> Fact.rate(rate.puts())).orElse("unknown")}</td>
+              <td data-label="Deletes/min" class="number">${prefix.perMinute().map(rate -> Fact.rate(rate.deletes())).orElse("unknown")}</td>
+              <td data-label="Written/min" class="number">${prefix.perMinute().map(rate -> Text.size(Math.round(rate.bytes()))).orElse("unknown")}</td>
+            </tr>
+          @endfor
+        </tbody>
+      </table>
+      <div class="legend">
+        @template.legend(Mark.SOLID, "current keys and values")
+        @template.legend(Mark.PALE, "old versions")
+      </div>
+    @endif
+  </section>
+  @if(usage.snapshot().filter(each -> !each.largest().isEmpty()).isPresent())
+    <section>
+      <h2>Largest keys</h2>
+      <table>
+        <thead><tr><th>Key</th><th class="number">Size</th></tr></thead>
+        <tbody>
+          @for(var key : usage.snapshot().get().largest())
+            <tr><td class="double"><code>${Text.printable(key.key())}</code></td><td class="number">${Text.size(key.bytes())}</td></tr>
+          @endfor
+        </tbody>
+      </table>
+    </section>
+  @endif
+`)

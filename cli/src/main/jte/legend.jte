@@ -1,0 +1,3 @@
+@param Mark mark
+@param String text
+<span>@template.mark(mark)${text}</span>

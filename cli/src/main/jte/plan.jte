@@ -1,0 +1,20 @@
+@import dev.quorate.Text
+@param dev.quorate.app.activity.RecoveryPlan plan
+@param java.time.Instant now
+@for(var burst : plan.deletions())
+  <p><strong>${Text.number(burst.keys())} ${burst.keys() == 1 ? "key" : "keys"} deleted</strong> under <code>${burst.prefix().isEmpty() ? "any prefix" : Text.printable(burst.prefix())}</code> <small>${burst.timed() ? TimeRange.second(burst.from()) : "by " + TimeRange.second(burst.until())}, ${dev.quorate.app.backup.Revisions.text(burst.firstRevision(), burst.lastRevision())}</small></p>
+@endfor
+@if(plan.problem().isPresent())
+  <p class="notice bad"><strong>This point cannot be restored:</strong> ${Text.printable(plan.problem().get())}</p>
+@endif
+@if(plan.point().isPresent())
+  @template.facts(Fact.plan(plan.point().get()))
+  <p><strong>Data loss if the whole cluster is restored:</strong> ${plan.point().get().loss()} <small>as of ${TimeRange.second(now)}</small></p>
+@endif
+@for(var note : plan.notes())
+  <p class="notice warn">${Text.printable(note)}</p>
+@endfor
+@for(var command : plan.commands())
+  <p>${command.description()}:</p>
+  @template.command(command.command())
+@endfor

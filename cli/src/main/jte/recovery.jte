@@ -1,0 +1,98 @@
+@import dev.quorate.Text
+@param Frame frame
+@param dev.quorate.app.status.LiveStatus.Entry entry
+@param Chart chart
+@param dev.quorate.app.activity.RecoveryTimeline timeline
+@param java.util.Optional<java.time.Instant> at
+@param String selection
+@template.layout(frame = frame, content = @`
+  @template.heading(frame, entry)
+  @if(entry.status().isPresent())
+    <section>@template.facts(Fact.recovery(entry.status().get()))</section>
+  @endif
+  @if(timeline.scannedAt().isEmpty())
+    <div class="notice warn stack">
+      <p>Snapshots and archive coverage are unknown, because the daemon has not listed the backup store yet.</p>
+      @template.command("quorate backup window -c " + entry.name())
+    </div>
+  @elseif(timeline.snapshots().isEmpty())
+    <div class="notice warn stack">
+      <p>There is no snapshot yet, so nothing can be restored.</p>
+      @template.command("quorate backup now -c " + entry.name())
+    </div>
+  @endif
+  <section id="timeline">
+    @template.ranges("Timeline", chart.range(), chart.range().links(frame.now(), at, selection))
+    @template.chart(chart, chart.recovery(timeline), at.flatMap(chart::position).orElse(""), selection)
+    <div class="legend">
+      @template.legend(Mark.COVERED, "restorable")
+      @template.legend(Mark.PALE, "archived late")
+      @template.legend(Mark.NO_DATA, "not observed")
+      @template.legend(Mark.CHECKSUM, "checksum")
+      @template.legend(Mark.STRUCTURE, "structure")
+      @template.legend(Mark.HASHKV, "hashkv")
+      @template.legend(Mark.RESTORED, "restored")
+      @template.legend(Mark.WARNING, "suspect")
+      @template.legend(Mark.OK, "drill passed")
+      @template.legend(Mark.BAD, "gap, corrupt or failed")
+    </div>
+    !{var spikes = chart.spikes();}
+    @if(!spikes.isEmpty())
+      <nav id="spikes" class="ranges">
+        <small>Most deletes per minute:</small>
+        @for(var spike : spikes)
+          <a href="${spike.url()}">${spike.text()}</a>
+        @endfor
+      </nav>
+    @endif
+  </section>
+  <%-- A refresh keeps this element, because planning reads the backup store. --%>
+  <section id="plan" hx-preserve>
+    @if(at.isPresent())
+      <h2>Restore plan for ${selection.contains("until") ? "the deletions at" : ""} ${TimeRange.second(at.get())} UTC</h2>
+      <div class="stack" hx-get="/clusters/${entry.name()}/plan?${selection.substring(1)}" hx-trigger="load" hx-request='{"timeout":120000}'><p class="muted">Reading the backup store…</p></div>
+    @else
+      <h2>Restore plan</h2>
+      <p class="muted">Click a point in the timeline, or a spike of deletes, to see what a restore would lose and the command that runs it.</p>
+    @endif
+  </section>
+  !{var gaps = timeline.gaps().reversed().stream().filter(gap -> !gap.intended()).toList();}
+  @if(!gaps.isEmpty())
+    <section>
+      <h2>Gaps</h2>
+      @for(var gap : gaps.stream().limit(8).toList())
+        <p>@template.mark(Mark.BAD)Revisions ${gap.firstRevision()} to ${gap.lastRevision()} cannot be restored: ${Text.printable(String.join("; ", gap.reasons()))} <small>${TimeRange.minute(gap.from())} to ${TimeRange.minute(gap.to())}</small></p>
+      @endfor
+      @template.command("quorate backup window -c " + entry.name() + "  # lists " + Text.count(gaps.size(), "gap"))
+    </section>
+  @endif
+  <div class="columns">
+    <section>
+      <div class="row"><h2>Latest snapshots</h2><small>${timeline.scannedAt().map(time -> timeline.snapshots().size() + " in the store at " + TimeRange.second(time)).orElse("unknown")}</small></div>
+      @if(!timeline.snapshots().isEmpty())
+        <table>
+          <thead><tr><th>Taken (UTC)</th><th>Verified</th><th class="number">Revision</th><th class="number">Stored size</th></tr></thead>
+          <tbody>
+            @for(var snapshot : timeline.snapshots().reversed().stream().limit(8).toList())
+              <tr>
+                <td class="wide"><a href="${chart.planUrl(snapshot.takenAt())}">${TimeRange.second(snapshot.takenAt())}</a></td>
+                <td data-label="Verified">@template.legend(Mark.of(snapshot), snapshot.level() + (snapshot.suspect() ? ", suspect" : ""))</td>
+                <td data-label="Revision" class="number">${snapshot.revision()}</td>
+                <td data-label="Stored size" class="number">${Text.size(snapshot.storedBytes())}</td>
+              </tr>
+            @endfor
+          </tbody>
+        </table>
+      @endif
+    </section>
+    <section>
+      <h2>Latest drills</h2>
+      @for(var drill : timeline.drills().reversed().stream().limit(8).toList())
+        <p><span class="muted">${TimeRange.second(drill.at())}</span> @template.state(Mark.of(drill), drill.problem().isEmpty() ? "passed" : "failed") ${Text.printable(drill.problem().orElse("in " + Text.duration(drill.seconds()) + ", revision " + drill.revision()))}</p>
+      @else
+        <p class="muted">No drill has run. A drill restores a backup into a scratch cluster and measures the time.</p>
+        @template.command("quorate dr drill -c " + entry.name())
+      @endfor
+    </section>
+  </div>
+`)

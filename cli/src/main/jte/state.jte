@@ -1,0 +1,3 @@
+@param Mark mark
+@param String text
+<span class="state ${mark.color}">@template.mark(mark)${text}</span>

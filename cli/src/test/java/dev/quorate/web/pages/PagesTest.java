@@ -1,0 +1,333 @@
+package dev.quorate.web.pages;
+
+import static dev.quorate.web.pages.SampleRecords.FRAME;
+import static dev.quorate.web.pages.SampleRecords.NOW;
+import static dev.quorate.web.pages.SampleRecords.chart;
+import static dev.quorate.web.pages.SampleRecords.cluster;
+import static dev.quorate.web.pages.SampleRecords.condition;
+import static dev.quorate.web.pages.SampleRecords.writes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.activity.BackupDay;
+import dev.quorate.app.activity.KeyUsage;
+import dev.quorate.app.activity.RecoveryPlan;
+import dev.quorate.app.activity.RecoveryTimeline;
+import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.status.Condition.Type;
+import dev.quorate.app.status.LiveStatus;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.cli.Shell;
+import dev.quorate.daemon.metrics.Metrics;
+import dev.quorate.web.Request;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+class PagesTest {
+    private static final String MARKUP = "/<script>alert(\"x\")</script>";
+
+    @TempDir private Path home;
+
+    @Test
+    void overviewListsProblemsFirst() {
+        var rows =
+                Stream.of(
+                                cluster("a", 3),
+                                cluster(
+                                        "b",
+                                        3,
+                                        condition(Type.DRILL_FAILED, "the last drill failed", "")),
+                                cluster(
+                                        "c",
+                                        2,
+                                        condition(Type.MEMBER_UNHEALTHY, "c-3 is down", "")),
+                                cluster("d", 1, condition(Type.QUORUM_LOST, "quorum lost", "")))
+                        .map(entry -> OverviewRow.of(entry, List.of(), NOW))
+                        .sorted(OverviewRow.PROBLEMS_FIRST)
+                        .toList();
+
+        assertThat(text(render("overview", Map.of("frame", FRAME, "rows", rows))))
+                .containsSubsequence(
+                        "d CRITICAL 1/3",
+                        "quorum lost",
+                        "c DEGRADED 2/3",
+                        "c-3 is down",
+                        "b WARNING 3/3",
+                        "the last drill failed",
+                        "a HEALTHY 3/3");
+    }
+
+    @Test
+    void oldProbeIsNeverShownAsHealthy() {
+        var row = OverviewRow.of(cluster("a", 3), List.of(), NOW.plusSeconds(297));
+
+        assertThat(text(render("overview", Map.of("frame", FRAME, "rows", List.of(row)))))
+                .contains("a STALE", "the last probe was 5m ago")
+                .doesNotContain("HEALTHY");
+    }
+
+    @Test
+    void backupResultsDifferInShape() {
+        var date = LocalDate.of(2026, 3, 1);
+        var days =
+                Stream.of(
+                        new BackupDay(date, 2, 0, 0),
+                        new BackupDay(date, 2, 0, 1),
+                        new BackupDay(date, 0, 0, 1),
+                        new BackupDay(date, 0, 0, 0));
+
+        assertThat(days.map(day -> Mark.of(day).shape))
+                .containsExactly("day-ok", "day-mixed", "day-failed", "day-empty");
+    }
+
+    @Test
+    void unreachableClusterShowsUnknownValuesAndTheRemedy() {
+        var entry =
+                cluster(
+                        "prod",
+                        0,
+                        condition(
+                                Type.UNREACHABLE,
+                                "no member responds " + MARKUP,
+                                "quorate member logs prod-1 -c prod"));
+
+        var html =
+                render(
+                        "cluster",
+                        Map.of(
+                                "frame",
+                                FRAME,
+                                "entry",
+                                entry,
+                                "chart",
+                                chart(60, 1, _ -> Optional.empty()),
+                                "history",
+                                List.of()));
+
+        assertThat(text(html))
+                .contains(
+                        "prod UNKNOWN",
+                        "Quorum unknown",
+                        "Database unknown",
+                        "no space left on device");
+        assertThat(html)
+                .contains("<code>quorate member logs prod-1 -c prod</code>")
+                .doesNotContain("<script>");
+    }
+
+    @Test
+    void keyNamesAreEscaped() {
+        var size = new KeyUsage.Size(1, 2048, 0);
+        var largest = new BackupContents.LargeKey(MARKUP, "", 2048, 1, 1, Optional.empty());
+        var usage =
+                new KeyUsage(
+                        Optional.of(new KeyUsage.Snapshot("b1", NOW, 1, size, List.of(largest))),
+                        false,
+                        Optional.empty(),
+                        List.of(
+                                new KeyUsage.Prefix(
+                                        MARKUP + "\u202e", Optional.of(size), Optional.empty())),
+                        List.of());
+        var plan =
+                new RecoveryPlan(
+                        Optional.empty(),
+                        Optional.of(MARKUP),
+                        List.of(),
+                        List.of(
+                                new RecoveryPlan.Command(
+                                        "Restore", "quorate restore keys --prefix " + MARKUP)),
+                        List.of(MARKUP));
+
+        var keys =
+                render("keys", Map.of("frame", FRAME, "entry", cluster("prod", 3), "usage", usage));
+
+        assertThat(List.of(keys, render("plan", Map.of("plan", plan, "now", NOW))))
+                .allSatisfy(html ->
+                        assertThat(html)
+                                .contains("&lt;script&gt;")
+                                .doesNotContain("<script>", "\u202e"));
+        assertThat(text(keys)).contains("1 2 KiB 0 B unknown unknown unknown");
+    }
+
+    @Test
+    void unobservedMinutesAreNotDrawnAsZero() {
+        var lane = chart(3, 1, i -> i == 0 ? Optional.empty() : writes(i == 1 ? 0 : 150, 0)).puts();
+
+        assertThat(lane.scale()).containsExactly("200", "100", "0");
+        assertThat(lane.boxes())
+                .extracting(Lane.Box::style)
+                .containsExactly("unknown", "area accent", "area accent");
+        assertThat(lane.boxes()).extracting(Lane.Box::level).containsExactly(1.0, 0.0, 0.75);
+    }
+
+    @Test
+    void spikeOfDeletesLinksToThePlanForItsBucket() {
+        var chart = chart(12, 5, i -> writes(10, i == 6 ? 1200 : 1));
+        var url =
+                "/clusters/prod/recovery?range=1h&at=2026-03-01T11:30:00Z&until=2026-03-01T11:35:00Z#plan";
+
+        assertThat(chart.spikes().getFirst())
+                .isEqualTo(new Frame.Link("1,200 at Mar 1 11:30", url, false));
+        assertThat(chart.deletes().targets().get(6).url()).isEqualTo(url);
+        assertThat(chart.deletes().boxes().get(6).x()).isEqualTo("50.0%");
+    }
+
+    @Test
+    void corruptSnapshotIsNotHiddenByItsNeighbors() {
+        var snapshots =
+                Stream.of("hashkv", "corrupt", "restored")
+                        .map(level ->
+                                new RecoveryTimeline.Snapshot(
+                                        level, "l", 1, NOW.minusSeconds(600), level, false, 1))
+                        .toList();
+        var gap =
+                new RecoveryTimeline.Gap(
+                        "l",
+                        NOW.minusSeconds(900),
+                        NOW.minusSeconds(600),
+                        5,
+                        9,
+                        List.of("compacted"),
+                        false);
+        var timeline =
+                new RecoveryTimeline(
+                        Optional.of(NOW), snapshots, List.of(), List.of(gap), List.of(), List.of());
+
+        var html =
+                render(
+                        "recovery",
+                        Map.of(
+                                "frame",
+                                FRAME,
+                                "entry",
+                                cluster("prod", 3),
+                                "chart",
+                                chart(60, 1, _ -> writes(1, 0)),
+                                "timeline",
+                                timeline,
+                                "at",
+                                Optional.empty(),
+                                "selection",
+                                ""));
+
+        assertThat(text(html))
+                .contains(
+                        "Snapshot corrupt: corrupt (and 2 more; zoom in)",
+                        "Revisions 5 to 9 cannot be restored: compacted",
+                        "quorate dr drill -c prod");
+    }
+
+    @Test
+    void zoomCentersOnTheSelectionAndNeverEndsInTheFuture() {
+        var range = TimeRange.of(Request.of("/?range=1d"), NOW, Optional.empty());
+
+        assertThat(range.links(NOW, Optional.of(NOW.minus(Duration.ofHours(8))), "&at=x"))
+                .extracting(Frame.Link::url)
+                .contains(
+                        "?from=2026-03-01T01:00:00Z&to=2026-03-01T07:00:00Z&at=x",
+                        "?from=2026-02-25T12:01:00Z&to=2026-03-01T12:01:00Z&at=x");
+    }
+
+    @Test
+    void youngClusterGetsAShortDefaultRange() {
+        assertThat(TimeRange.of(Request.of("/"), NOW, Optional.of(NOW.minusSeconds(1800))).query())
+                .isEqualTo("range=1h");
+        assertThat(
+                        TimeRange.of(
+                                        Request.of("/"),
+                                        NOW,
+                                        Optional.of(NOW.minus(Duration.ofDays(9))))
+                                .query())
+                .isEqualTo("range=1d");
+    }
+
+    @Test
+    void emptyOverviewShowsHowToAddAClusterAndLoadsOnlyServedAssets() throws Exception {
+        var pages = pages();
+        var html = pages.handle(Request.of("/")).text();
+
+        assertThat(html).contains("quorate cluster adopt prod --discover");
+        var assets =
+                Pattern.compile("<(?:script src|link [^>]*href)=\"([^\"]+)")
+                        .matcher(html)
+                        .results()
+                        .map(match -> match.group(1))
+                        .toList();
+        assertThat(assets)
+                .hasSize(4)
+                .allSatisfy(asset ->
+                        assertThat(pages.handle(Request.of(asset)).status()).isEqualTo(200));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "/recovery", "/keys"})
+    void clusterWithoutAProbeHasEveryPage(String page) throws Exception {
+        new Shell(home).register("dev");
+
+        var response = pages().handle(Request.of("/clusters/dev" + page));
+
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(text(response.text()))
+                .contains("dev UNKNOWN", "The status is unknown", "quorate cluster status -c dev");
+        // The content security policy would block these.
+        assertThat(response.text()).doesNotContain("style=", "<style", "onclick");
+    }
+
+    @Test
+    void badAddressesGetAnErrorPage() throws Exception {
+        new Shell(home).register("dev");
+        var pages = pages();
+
+        Map.of(
+                        "/clusters/other",
+                        404,
+                        "/clusters/dev/other",
+                        404,
+                        "/assets/Pages.class",
+                        404,
+                        "/clusters/dev?range=2h",
+                        400,
+                        "/clusters/dev/recovery?at=noon",
+                        400,
+                        "/clusters/dev?from=%2B1000000000-01-01T00:00:00Z",
+                        400)
+                .forEach((url, status) ->
+                        assertThat(Request.of(url))
+                                .as(url)
+                                .satisfies(request -> {
+                                    var response = pages.handle(request);
+                                    assertThat(response.status()).isEqualTo(status);
+                                    assertThat(response.text())
+                                            .contains("Error:")
+                                            .doesNotContain("hx-get");
+                                }));
+    }
+
+    private Pages pages() {
+        var app = new Shell(home).environment().app();
+        return new Pages(
+                new LiveStatus(app, new Metrics("1", app.clock())),
+                new ActivityService(app, AgeIdentities.NONE));
+    }
+
+    private static String render(String template, Map<String, Object> parameters) {
+        return Pages.render(200, template, parameters).text();
+    }
+
+    private static String text(String html) {
+        return html.replaceAll("<[^>]*>", " ").replaceAll("\\s+", " ");
+    }
+}
