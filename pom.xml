@@ -47,6 +47,7 @@
         <grpc-generator.version>1.82.0</grpc-generator.version>
         <guava.version>33.6.0-jre</guava.version>
         <jackson.version>3.2.4</jackson.version>
+        <playwright.version>1.62.0</playwright.version>
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <jetcd.version>0.8.7</jetcd.version>
         <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
@@ -210,6 +211,11 @@
                 <groupId>com.code-intelligence</groupId>
                 <artifactId>jazzer</artifactId>
                 <version>${jazzer.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>com.microsoft.playwright</groupId>
+                <artifactId>playwright</artifactId>
+                <version>${playwright.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.awaitility</groupId>

@@ -53,6 +53,18 @@
             <artifactId>jazzer</artifactId>
             <scope>test</scope>
         </dependency>
+        <!-- Drives the installed Chromium. It downloads no browser. -->
+        <dependency>
+            <groupId>com.microsoft.playwright</groupId>
+            <artifactId>playwright</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <!-- Checks the API's responses against its OpenAPI document. -->
+        <dependency>
+            <groupId>com.networknt</groupId>
+            <artifactId>json-schema-validator</artifactId>
+            <scope>test</scope>
+        </dependency>
         <!-- Waits for conditions, with a timeout. -->
         <dependency>
             <groupId>org.awaitility</groupId>
