@@ -280,12 +280,8 @@ public final class InPlaceService implements Closeable {
 
     /// No override applies here: a member that answers Quorate can also answer clients.
     private void requireSilent(ClusterView view) {
-        var hosts =
-                new InPlaceHosts(spec, view)
-                        .unfenced().stream()
-                                .filter(HostView::anyEtcdResponds)
-                                .map(HostView::name)
-                                .toList();
+        var unfenced = new InPlaceHosts(spec, view).unfenced().stream();
+        var hosts = unfenced.filter(HostView::anyEtcdResponds).map(HostView::name).toList();
         if (!hosts.isEmpty()) {
             throw refused(
                     ErrorCode.HOST_UNREACHABLE,
