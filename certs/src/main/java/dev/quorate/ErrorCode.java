@@ -142,6 +142,7 @@ public enum ErrorCode {
     NOT_STARTED,
     NO_BACKUP,
     NO_BACKUP_YET,
+    NO_CHANNEL,
     NO_CLUSTER,
     NO_DIRECTORY,
     NO_FREE_HOST,

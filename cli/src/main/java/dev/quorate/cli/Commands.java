@@ -2,6 +2,7 @@ package dev.quorate.cli;
 
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
+import dev.quorate.cli.admin.DaemonNotifyTestCommand;
 import dev.quorate.cli.admin.DaemonRunCommand;
 import dev.quorate.cli.admin.DaemonStatusCommand;
 import dev.quorate.cli.admin.DoctorCommand;
@@ -320,7 +321,8 @@ final class Commands {
                 DaemonCommand::new,
                 new Verb("install", DaemonInstallCommand::new),
                 new Verb("run", DaemonRunCommand::new),
-                new Verb("status", DaemonStatusCommand::new));
+                new Verb("status", DaemonStatusCommand::new),
+                new Verb("notify-test", DaemonNotifyTestCommand::new));
     }
 
     private static Noun etcd() {

@@ -4,7 +4,9 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.daemon.metrics.ClusterCollector;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -20,6 +22,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,6 +40,7 @@ final class ClusterSupervisor implements AutoCloseable {
     private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(10);
 
     private static final Duration CONDITION_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration HEARTBEAT_POLL_INTERVAL = Duration.ofMillis(500);
     private static final Duration COMPARISON_RETRY = Duration.ofMinutes(10);
     private static final Duration LOG_ROTATION_INTERVAL = Duration.ofMinutes(5);
     private final StateDirectory directory;
@@ -47,6 +51,9 @@ final class ClusterSupervisor implements AutoCloseable {
     private final BooleanSupplier stopping;
     private final BackupSupervisor backups;
     private final PeriodicTask logs;
+    private final Notifier notifier;
+    private final HeartbeatSender heartbeat = new HeartbeatSender(System::nanoTime);
+    private final PeriodicTask heartbeats;
     private final Map<String, Running> running = new HashMap<>();
     private final Map<String, FileStamp> stamps = new HashMap<>();
 
@@ -82,6 +89,7 @@ final class ClusterSupervisor implements AutoCloseable {
     ClusterSupervisor(
             StateDirectory directory,
             DaemonLock lock,
+            DaemonConfig config,
             ClusterReconciler.Binaries binaries,
             DaemonJobs jobs,
             Metrics metrics,
@@ -98,6 +106,12 @@ final class ClusterSupervisor implements AutoCloseable {
         // This thread is never joined, because a disk may hang.
         Thread.ofPlatform().daemon().name("member-logs").start(logs);
         metrics.archives(backups::archiver);
+        this.notifier = new Notifier(config, directory.root(), clock);
+        this.heartbeats =
+                new PeriodicTask(
+                        HEARTBEAT_POLL_INTERVAL,
+                        () -> config.heartbeat().ifPresent(heartbeat::tick));
+        Thread.ofVirtual().name("heartbeat").start(heartbeats);
     }
 
     /// Returns whether this process still holds the daemon lock.
@@ -142,6 +156,11 @@ final class ClusterSupervisor implements AutoCloseable {
         }
         problems.keySet().retainAll(names);
         count.set(running.size());
+        // A cluster whose state is unreadable has not recovered.
+        var existing = new HashSet<>(running.keySet());
+        existing.addAll(problems.keySet());
+        notifier.retain(existing);
+        heartbeat.expect(existing);
         backups.update();
     }
 
@@ -220,14 +239,7 @@ final class ClusterSupervisor implements AutoCloseable {
                                 "conditions",
                                 name,
                                 CONDITION_INTERVAL,
-                                () ->
-                                        collector
-                                                .conditions()
-                                                .filter(_ -> !closed)
-                                                .ifPresent(found ->
-                                                        conditions.check(
-                                                                found,
-                                                                automation.clock().instant()))),
+                                () -> check(name, collector, conditions)),
                         Worker.periodic(
                                 "hashkv",
                                 name,
@@ -236,6 +248,14 @@ final class ClusterSupervisor implements AutoCloseable {
                         conditions,
                         uid));
         backups.start(state, collector);
+    }
+
+    private void check(String name, ClusterCollector collector, ConditionMonitor monitor) {
+        var found = collector.conditions();
+        if (found.isPresent() && !closed) {
+            notifier.update(name, monitor.check(found.get(), automation.clock().instant()));
+            heartbeat.checked(name, collector.backupProblem(found.get()));
+        }
     }
 
     /// Exposes this daemon's lock and shutdown state to the application layer.
@@ -271,6 +291,8 @@ final class ClusterSupervisor implements AutoCloseable {
     public void close() throws InterruptedException {
         closed = true;
         logs.stop();
+        heartbeats.stop();
+        notifier.close();
         running.values().forEach(Running::end);
         backups.close();
         for (var each : running.entrySet()) {

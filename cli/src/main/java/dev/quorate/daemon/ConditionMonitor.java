@@ -36,7 +36,9 @@ final class ConditionMonitor {
     }
 
     /// Reports the differences from the last check, even if they cannot be stored.
-    synchronized void check(List<Condition> found, Instant now) {
+    ///
+    /// @return the conditions that have begun and not ended
+    synchronized List<Condition> check(List<Condition> found, Instant now) {
         report(found, now);
         try {
             if (!active.equals(stored)) {
@@ -46,6 +48,7 @@ final class ConditionMonitor {
         } catch (IOException failed) {
             LOG.debug("cannot store the conditions of {}", state.name(), failed);
         }
+        return active;
     }
 
     /// Like [#check], but does not write to the state directory.

@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -30,6 +31,7 @@ public final class Daemon {
     private static final Duration CLUSTER_POLL_INTERVAL = Duration.ofMillis(500);
 
     private final StateDirectory directory;
+    private final DaemonConfig config;
     private final ClusterReconciler.Binaries binaries;
     private final DaemonJobs jobs;
     private final Metrics metrics;
@@ -50,6 +52,7 @@ public final class Daemon {
             HttpListener listener,
             InstantSource clock) {
         this.directory = directory;
+        this.config = DaemonConfig.read(directory.root());
         this.binaries = binaries;
         this.jobs = jobs;
         this.metrics = metrics;
@@ -158,7 +161,14 @@ public final class Daemon {
         try (lock;
                 var clusters =
                         new ClusterSupervisor(
-                                directory, lock, binaries, jobs, metrics, clock, this::stopping)) {
+                                directory,
+                                lock,
+                                config,
+                                binaries,
+                                jobs,
+                                metrics,
+                                clock,
+                                this::stopping)) {
             while (!stopping() && clusters.holdsLock()) {
                 metrics.heartbeat(true);
                 listener.retry();

@@ -31,6 +31,7 @@ class StoredFormatsTest {
                     "app.activity.StoreListing",
                     "app.access.Credentials$Credential",
                     "app.access.DashboardAddress",
+                    "app.notify.Outbox$OutboxFile",
                     "app.status.ActiveConditions",
                     "backup.schedule.JobRun",
                     "backup.schedule.ScheduleRecords$Pauses",

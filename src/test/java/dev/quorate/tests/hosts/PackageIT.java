@@ -65,6 +65,7 @@ class PackageIT {
                                     "bash -c '. /usr/share/bash-completion/completions/quorate;"
                                             + " complete -p quorate'"))
                     .contains("quorate");
+            host.succeed("test -s /usr/share/quorate/monitoring/quorate.rules.yml");
             var refused =
                     host.ssh(ETCD + "quorate daemon install --yes").expectRefusal(15, "only root");
             var remedy =
@@ -219,6 +220,8 @@ class PackageIT {
             host.succeed(
                     "tar -C /opt -xf /root/quorate.tar.gz; ln -s"
                             + " /opt/quorate-0.0.0-test/bin/quorate /usr/local/bin/");
+
+            host.succeed("test -s /opt/quorate-0.0.0-test/monitoring/quorate.rules.yml");
 
             // This user cannot write a startup cache.
             var version = host.ssh("quorate --version").expect(0);

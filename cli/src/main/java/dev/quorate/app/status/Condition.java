@@ -2,6 +2,8 @@ package dev.quorate.app.status;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 
+import dev.quorate.backup.schedule.JobType;
+
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
@@ -105,6 +107,15 @@ public record Condition(
 
     public boolean needsAttention() {
         return severity != Severity.INFO;
+    }
+
+    /// Returns whether backups fail or may not be restorable.
+    public boolean concernsBackups() {
+        return switch (type) {
+            case RPO_MISSED, STORE_UNREACHABLE, ARCHIVE_FAILING, DRILL_FAILED -> true;
+            case JOB_FAILING -> !subject.equals(JobType.DEFRAG.text());
+            default -> false;
+        };
     }
 
     public boolean affectsHealth() {

@@ -1,5 +1,6 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.systemd.DaemonInstaller;
 import dev.quorate.app.systemd.DaemonInstaller.Plan;
 import dev.quorate.cli.command.BaseCommand;
@@ -48,6 +49,8 @@ public final class DaemonInstallCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
+        // A daemon that works must not be replaced by one that exits at once.
+        var _ = DaemonConfig.read(app().stateDirectory().root());
         var installer = new DaemonInstaller(app());
         var plan = installer.plan(daemonArguments(), !noCredentials);
         if (options.dryRun) {

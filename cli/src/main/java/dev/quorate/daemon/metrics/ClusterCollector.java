@@ -228,6 +228,24 @@ public final class ClusterCollector implements ReconcileListener {
                 Optional.empty());
     }
 
+    /// Returns why the cluster may not meet its RPO objective or, if it has none, why its backups
+    /// fail.
+    ///
+    /// @param found the result of [#conditions()]
+    public Optional<String> backupProblem(List<Condition> found) {
+        if (!read(() -> state.record().state() == State.ACTIVE, false)) {
+            return Optional.of("a create, restore or destroy has not finished");
+        }
+        var objective = lastProbe().flatMap(last -> last.spec().objectives().rpo()).isPresent();
+        return found.stream()
+                .filter(each ->
+                        objective
+                                ? each.type() == Condition.Type.RPO_MISSED
+                                : each.concernsBackups())
+                .findFirst()
+                .map(Condition::message);
+    }
+
     private Optional<List<Condition>> conditions(RecoveryStatus recovery) throws IOException {
         // Until the first probe of the store has finished, the previous daemon's result applies.
         var probed = store();

@@ -50,10 +50,12 @@ class MetricsPageTest {
     }
 
     @Test
-    void alertRulesUseOnlyServedMetrics() throws IOException {
+    void alertRulesAndDashboardUseOnlyServedMetrics() throws IOException {
         var known = documented().keySet();
-        var page = Files.readString(PAGE);
-        var rules = page.substring(page.indexOf("```yaml"), page.lastIndexOf("```"));
+        var files = Path.of("src/dist/monitoring");
+        var rules =
+                Files.readString(files.resolve("quorate.rules.yml"))
+                        + Files.readString(files.resolve("grafana-dashboard.json"));
 
         assertThat(rules)
                 .contains(

@@ -6,6 +6,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,15 +39,26 @@ public record ExternalCommand(
     /// @throws IOException if the program cannot be started or times out; on a timeout it is killed
     ///   with its descendants
     public Result run(Duration limit) throws IOException, InterruptedException {
+        return run(limit, new byte[0]);
+    }
+
+    /// Like [#run(Duration)], with `input` on the program's standard input.
+    public Result run(Duration limit, byte[] input) throws IOException, InterruptedException {
         var builder =
                 new ProcessBuilder(arguments)
                         .directory(directory.toFile())
-                        .redirectInput(new File("/dev/null"))
+                        .redirectInput(
+                                input.length == 0
+                                        ? Redirect.from(new File("/dev/null"))
+                                        : Redirect.PIPE)
                         .redirectErrorStream(true);
         builder.environment().clear();
         builder.environment().putAll(environment);
         var process = builder.start();
         try {
+            if (input.length > 0) {
+                Thread.ofVirtual().start(() -> feed(process, input));
+            }
             var output = new ByteArrayOutputStream();
             var reader = Thread.ofVirtual().start(() -> drain(process.getInputStream(), output));
             if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -61,6 +73,14 @@ public record ExternalCommand(
         } finally {
             process.descendants().forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly();
+        }
+    }
+
+    private static void feed(Process process, byte[] input) {
+        try (var in = process.getOutputStream()) {
+            in.write(input);
+        } catch (IOException _) {
+            // The program need not read its input.
         }
     }
 

@@ -8,7 +8,7 @@ import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import java.time.Duration;
 
 /// Parses a duration within inclusive bounds.
-record DurationRange(DurationText min, DurationText max) implements Field.Rule<Duration> {
+public record DurationRange(DurationText min, DurationText max) implements Field.Rule<Duration> {
     @Override
     public Duration read(Scalar value) {
         var duration = DurationText.parse(value.text()).duration();

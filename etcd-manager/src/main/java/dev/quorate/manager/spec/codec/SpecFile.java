@@ -21,20 +21,20 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// Reads a spec file as text, checking its type, size and encoding.
-final class SpecFile {
+public final class SpecFile {
     /// A spec with seven hosts is about 3 KiB.
     static final int BYTES_MAX = 1 << 20;
 
     private final Path file;
     private final ProblemCollector problems;
 
-    SpecFile(Path file, ProblemCollector problems) {
+    public SpecFile(Path file, ProblemCollector problems) {
         this.file = file;
         this.problems = problems;
     }
 
     /// Returns the text, or empty if a problem was reported.
-    Optional<String> read() {
+    public Optional<String> read() {
         try {
             var before = Files.readAttributes(file, BasicFileAttributes.class);
             if (!before.isRegularFile()) {

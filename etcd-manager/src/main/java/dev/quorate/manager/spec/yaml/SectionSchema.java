@@ -205,8 +205,9 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                         () -> "valid keys in %s are %s".formatted(path, String.join(", ", keys)));
     }
 
-    private static Optional<String> elsewhere(String key) {
+    private Optional<String> elsewhere(String key) {
         return ALL.stream()
+                .filter(_ -> ALL.contains(this))
                 .filter(part -> part.keys.contains(key) || part.reserved.containsKey(key))
                 .map(SectionSchema::path)
                 .min(Comparator.comparingInt(String::length));

@@ -1,0 +1,361 @@
+# Run: promtool test rules quorate.test.yml
+# In each test, "bad" has the problem, and "good" does not.
+rule_files: [quorate.rules.yml]
+tests:
+  - name: QuorateDaemonDown
+    interval: 1m
+    input_series:
+      - {series: 'quorate_daemon_leader{cluster="bad"}', values: 0+0x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateDaemonDown, exp_alerts: []}
+      - eval_time: 6m
+        alertname: QuorateDaemonDown
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: "No Quorate daemon is active. Clusters are not being repaired or backed up."
+              description: "Run: quorate daemon status"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+  - name: QuorateQuorumLost
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_has_quorum{cluster="bad"}', values: 0+0x20}
+      - {series: 'quorate_cluster_has_quorum{cluster="good"}', values: 1x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateQuorumLost, exp_alerts: []}
+      - eval_time: 1m
+        alertname: QuorateQuorumLost
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: critical}
+            exp_annotations:
+              summary: "Cluster bad has lost quorum or is unreachable."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#quorum-is-lost"
+  - name: QuorateNoFailureTolerance
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", type="NoFailureTolerance", severity="degraded"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", type="NoFailureTolerance", severity="degraded"}', values: 0+0x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateNoFailureTolerance, exp_alerts: []}
+      - eval_time: 5m
+        alertname: QuorateNoFailureTolerance
+        exp_alerts:
+          - exp_labels: {cluster: bad, type: NoFailureTolerance, severity: warning}
+            exp_annotations:
+              summary: "Cluster bad loses quorum if one more member fails."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-member-is-down"
+  - name: QuorateMemberUnhealthy
+    interval: 1m
+    input_series:
+      - {series: 'quorate_member_healthy{cluster="bad", member="m1"}', values: 0+0x20}
+      - {series: 'quorate_member_healthy{cluster="good", member="m1"}', values: 0 0 1x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateMemberUnhealthy, exp_alerts: []}
+      - eval_time: 5m
+        alertname: QuorateMemberUnhealthy
+        exp_alerts:
+          - exp_labels: {cluster: bad, member: m1, severity: warning}
+            exp_annotations:
+              summary: "Member m1 of bad is not healthy."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-member-is-down"
+  - name: QuorateDataMismatch
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", type="DataMismatch", severity="degraded"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", type="DataMismatch", severity="degraded"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateDataMismatch
+        exp_alerts:
+          - exp_labels: {cluster: bad, type: DataMismatch, severity: critical}
+            exp_annotations:
+              summary: "A member of bad has different data than the others."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#etcd-reports-corruption"
+  - name: QuorateClusterReplaced
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", type="NewLineage", severity="warning"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", type="NewLineage", severity="warning"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateClusterReplaced
+        exp_alerts:
+          - exp_labels: {cluster: bad, type: NewLineage, severity: warning}
+            exp_annotations:
+              summary: "Cluster bad was restored or re-created outside Quorate."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+  - name: QuorateRepairBlocked
+    interval: 1m
+    input_series:
+      - {series: 'quorate_auto_repair_blocked{cluster="bad", reason="PAUSED"}', values: 1x20}
+      - {series: 'quorate_auto_repair_blocked{cluster="good", reason="PAUSED"}', values: 1 1 stale}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateRepairBlocked, exp_alerts: []}
+      - eval_time: 10m
+        alertname: QuorateRepairBlocked
+        exp_alerts:
+          - exp_labels: {cluster: bad, reason: PAUSED, severity: warning}
+            exp_annotations:
+              summary: "Automatic repair of bad is blocked: PAUSED."
+              description: "Run: quorate daemon status"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-refuses-to-repair"
+  - name: QuorateProbeStale
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_probe_timestamp_seconds{cluster="bad"}', values: 0+0x20}
+      - {series: 'quorate_cluster_probe_timestamp_seconds{cluster="good"}', values: 0+60x20}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateProbeStale
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: warning}
+            exp_annotations:
+              summary: "Cluster bad has not been probed for a minute. Check the daemon log."
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+  - name: QuorateMemberLagging
+    interval: 1m
+    input_series:
+      - {series: 'quorate_member_raft_lag_entries{cluster="bad", member="m1"}', values: 6000x20}
+      - {series: 'quorate_member_raft_lag_entries{cluster="good", member="m1"}', values: 4000x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateMemberLagging, exp_alerts: []}
+      - eval_time: 5m
+        alertname: QuorateMemberLagging
+        exp_alerts:
+          - exp_labels: {cluster: bad, member: m1, severity: warning}
+            exp_annotations:
+              summary: "Member m1 of bad is 6000 Raft entries behind."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#etcd-is-slow"
+  - name: QuorateAlarm
+    interval: 1m
+    input_series:
+      - {series: 'quorate_member_alarm{cluster="bad", member="m1", alarm="NOSPACE"}', values: 1x20}
+      - {series: 'quorate_member_alarm{cluster="good", member="m1", alarm="NOSPACE"}', values: 1 stale}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateAlarm
+        exp_alerts:
+          - exp_labels: {cluster: bad, member: m1, alarm: NOSPACE, severity: critical}
+            exp_annotations:
+              summary: "etcd raised a NOSPACE alarm on m1 of bad."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-database-is-full"
+  - name: QuorateDatabaseNearQuota
+    interval: 1m
+    input_series:
+      - {series: 'quorate_member_db_size_bytes{cluster="bad", member="m1"}', values: 86x20}
+      - {series: 'quorate_member_db_size_bytes{cluster="good", member="m1"}', values: 84x20}
+      - {series: 'quorate_cluster_db_quota_bytes{cluster="bad"}', values: 100x20}
+      - {series: 'quorate_cluster_db_quota_bytes{cluster="good"}', values: 100x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateDatabaseNearQuota, exp_alerts: []}
+      - eval_time: 10m
+        alertname: QuorateDatabaseNearQuota
+        exp_alerts:
+          - exp_labels: {cluster: bad, member: m1, severity: warning}
+            exp_annotations:
+              summary: "The database of m1 is above 85% of its quota. etcd rejects writes at 100%."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-database-is-full"
+  - name: QuorateCertificateExpiring
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cert_expiry_timestamp_seconds{cluster="bad", owner="m1", usage="peer"}', values: 1123200x20}
+      - {series: 'quorate_cert_expiry_timestamp_seconds{cluster="good", owner="m1", usage="peer"}', values: 1296000x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateCertificateExpiring
+        exp_alerts:
+          - exp_labels: {cluster: bad, owner: m1, usage: peer, severity: warning}
+            exp_annotations:
+              summary: "The peer certificate of m1 expires within 14 days."
+              description: "Run: quorate certs status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#certificates-are-expiring-or-expired"
+  - name: QuorateBackupStale
+    interval: 1m
+    input_series:
+      - {series: 'quorate_backup_last_success_timestamp_seconds{cluster="bad"}', values: -176400x20}
+      - {series: 'quorate_backup_last_success_timestamp_seconds{cluster="good"}', values: -169200x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateBackupStale
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: critical}
+            exp_annotations:
+              summary: "The last successful snapshot of bad is more than two days old."
+              description: "Run: quorate backup now -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+  - name: QuorateJobOverdue
+    interval: 1m
+    input_series:
+      - {series: 'quorate_backup_schedule_last_success_timestamp_seconds{cluster="bad", kind="snapshot"}', values: -7300x20}
+      - {series: 'quorate_backup_schedule_last_success_timestamp_seconds{cluster="good", kind="snapshot"}', values: -3700x20}
+      - {series: 'quorate_backup_schedule_interval_seconds{cluster="bad", kind="snapshot"}', values: 3600x20}
+      - {series: 'quorate_backup_schedule_interval_seconds{cluster="good", kind="snapshot"}', values: 3600x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateJobOverdue, exp_alerts: []}
+      - eval_time: 5m
+        alertname: QuorateJobOverdue
+        exp_alerts:
+          - exp_labels: {cluster: bad, kind: snapshot, severity: critical}
+            exp_annotations:
+              summary: "The snapshot job of bad has not succeeded for two intervals."
+              description: "Run: quorate backup schedule list -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+  - name: QuorateJobFailing
+    interval: 1m
+    input_series:
+      - {series: 'quorate_backup_schedule_consecutive_failures{cluster="bad", kind="snapshot"}', values: 3x20}
+      - {series: 'quorate_backup_schedule_consecutive_failures{cluster="good", kind="snapshot"}', values: 2x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateJobFailing
+        exp_alerts:
+          - exp_labels: {cluster: bad, kind: snapshot, severity: warning}
+            exp_annotations:
+              summary: "The snapshot job of bad failed 3 times in a row."
+              description: "Run: quorate backup schedule list -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+  - name: QuorateDrillFailed
+    interval: 1m
+    input_series:
+      - {series: 'quorate_drill_last_passed{cluster="bad"}', values: 0+0x20}
+      - {series: 'quorate_drill_last_passed{cluster="good"}', values: 1x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateDrillFailed
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: critical}
+            exp_annotations:
+              summary: "The last restore drill of bad failed."
+              description: "Run: quorate dr status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-drill-fails"
+  - name: QuorateRtoMissed
+    interval: 1m
+    input_series:
+      - {series: 'quorate_drill_duration_seconds{cluster="bad", phase="fetch"}', values: 40x20}
+      - {series: 'quorate_drill_duration_seconds{cluster="good", phase="fetch"}', values: 20x20}
+      - {series: 'quorate_drill_duration_seconds{cluster="bad", phase="rebuild"}', values: 30x20}
+      - {series: 'quorate_drill_duration_seconds{cluster="good", phase="rebuild"}', values: 30x20}
+      - {series: 'quorate_rto_objective_seconds{cluster="bad"}', values: 60x20}
+      - {series: 'quorate_rto_objective_seconds{cluster="good"}', values: 60x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateRtoMissed
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: warning}
+            exp_annotations:
+              summary: "The last restore drill of bad took longer than the RTO objective."
+              description: "Run: quorate dr status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-rpo-is-missed"
+  - name: QuorateRpoMissed
+    interval: 1m
+    input_series:
+      - {series: 'quorate_rpo_seconds{cluster="bad"}', values: 90x20}
+      - {series: 'quorate_rpo_seconds{cluster="good"}', values: 3x20}
+      - {series: 'quorate_rpo_objective_seconds{cluster="bad"}', values: 30x20}
+      - {series: 'quorate_rpo_objective_seconds{cluster="good"}', values: 30x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateRpoMissed, exp_alerts: []}
+      - eval_time: 1m
+        alertname: QuorateRpoMissed
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: critical}
+            exp_annotations:
+              summary: "The RPO of bad is 1m 30s, above its objective."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-rpo-is-missed"
+  - name: QuorateStoreUnreachable
+    interval: 1m
+    input_series:
+      - {series: 'quorate_repo_up{cluster="bad"}', values: 0+0x20}
+      - {series: 'quorate_repo_up{cluster="good"}', values: 0 0 1x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateStoreUnreachable, exp_alerts: []}
+      - eval_time: 5m
+        alertname: QuorateStoreUnreachable
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: warning}
+            exp_annotations:
+              summary: "The backup store of bad is unreachable."
+              description: "Run: quorate backup list -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+  - name: QuorateClockSkew
+    interval: 1m
+    input_series:
+      - {series: 'quorate_clock_skew_seconds{cluster="bad"}', values: -3x20}
+      - {series: 'quorate_clock_skew_seconds{cluster="good"}', values: 2x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateClockSkew, exp_alerts: []}
+      - eval_time: 10m
+        alertname: QuorateClockSkew
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: warning}
+            exp_annotations:
+              summary: "The local clock differs from the S3 server of bad. S3 rejects requests at 15 minutes of skew."
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+  - name: QuorateHistoryDiverged
+    interval: 1m
+    input_series:
+      - {series: 'quorate_archive_lineage_mismatch_total{cluster="bad"}', values: 1x20}
+      - {series: 'quorate_archive_lineage_mismatch_total{cluster="good"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: QuorateHistoryDiverged
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: critical}
+            exp_annotations:
+              summary: "The history of bad diverged from its archive. The earlier history is retained."
+              description: "Run: quorate backup window -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+  - name: QuorateArchiveBehind
+    interval: 1m
+    input_series:
+      - {series: 'quorate_archive_confirmed_timestamp_seconds{cluster="bad"}', values: 0+0x20}
+      - {series: 'quorate_archive_confirmed_timestamp_seconds{cluster="good"}', values: 0+60x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateArchiveBehind, exp_alerts: []}
+      - eval_time: 7m
+        alertname: QuorateArchiveBehind
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: critical}
+            exp_annotations:
+              summary: "Archiving of bad is more than 5 minutes behind."
+              description: "Run: quorate backup archive status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
+  - name: QuorateArchiveGap
+    interval: 1m
+    input_series:
+      - {series: 'quorate_archive_gaps_recorded_total{cluster="bad"}', values: 1x69 2x20}
+      - {series: 'quorate_archive_gaps_recorded_total{cluster="good"}', values: 1x90}
+    alert_rule_test:
+      - eval_time: 75m
+        alertname: QuorateArchiveGap
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: critical}
+            exp_annotations:
+              summary: "Revisions of bad are missing from the archive."
+              description: "Run: quorate backup window -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
+  - name: QuorateNotProtected
+    interval: 1m
+    input_series:
+      - {series: 'quorate_rpo_objective_seconds{cluster="bad"}', values: 30x20}
+      - {series: 'quorate_rpo_objective_seconds{cluster="good"}', values: 30x20}
+      - {series: 'quorate_archive_confirmed_timestamp_seconds{cluster="good"}', values: 0+60x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateNotProtected, exp_alerts: []}
+      - eval_time: 10m
+        alertname: QuorateNotProtected
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: critical}
+            exp_annotations:
+              summary: "Cluster bad has no snapshot, or has an RPO objective and is not being archived."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"

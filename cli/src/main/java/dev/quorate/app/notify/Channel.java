@@ -1,0 +1,99 @@
+package dev.quorate.app.notify;
+
+import dev.quorate.Text;
+import dev.quorate.manager.json.JsonFormat;
+import dev.quorate.manager.release.ExternalCommand;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+
+/// A destination of notifications.
+public sealed interface Channel {
+    /// Returns a description without secrets.
+    String name();
+
+    /// Returns the whole destination, which may contain secrets.
+    String destination();
+
+    /// @throws IOException if the receiver has not accepted the alert
+    void send(Alert alert, Instant now) throws IOException, InterruptedException;
+
+    private static byte[] json(Object body) {
+        return JsonFormat.mapper().writeValueAsBytes(body);
+    }
+
+    /// Posts Alertmanager's webhook body.
+    record Webhook(ReceiverUrl url) implements Channel {
+        @Override
+        public String name() {
+            return "webhook " + url;
+        }
+
+        @Override
+        public String destination() {
+            return url.uri().toString();
+        }
+
+        @Override
+        public void send(Alert alert, Instant now) throws IOException {
+            url.send(json(alert.webhookBody()));
+        }
+    }
+
+    /// Posts to one Alertmanager instance (prometheus/alertmanager, `docs/alerts_api.md`).
+    record Alertmanager(ReceiverUrl url) implements Channel {
+        /// Alertmanager resolves a firing alert that is not sent again within this time.
+        private static final Duration VALIDITY = Duration.ofMinutes(5);
+
+        @Override
+        public String name() {
+            return "alertmanager " + url;
+        }
+
+        @Override
+        public String destination() {
+            return url.uri().toString().replaceFirst("(/api/v2/alerts)?/*$", "/api/v2/alerts");
+        }
+
+        @Override
+        public void send(Alert alert, Instant now) throws IOException {
+            var dated = alert.endingAt(alert.endsAt().orElse(now.plus(VALIDITY)));
+            ReceiverUrl.parse(destination()).send(json(List.of(dated)));
+        }
+    }
+
+    /// Runs a program with the webhook body on its standard input.
+    record Command(List<String> arguments) implements Channel {
+        private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+        @Override
+        public String name() {
+            return "command " + arguments.getFirst();
+        }
+
+        @Override
+        public String destination() {
+            return String.join("\0", arguments);
+        }
+
+        @Override
+        public void send(Alert alert, Instant now) throws IOException, InterruptedException {
+            var environment = new HashMap<>(System.getenv());
+            environment.put(
+                    "QUORATE_ALERT",
+                    "[%s] %s".formatted(alert.status(), alert.annotations().get("summary")));
+            var result =
+                    new ExternalCommand(arguments, Path.of("/"), environment)
+                            .run(TIMEOUT, json(alert.webhookBody()));
+            if (!result.succeeded()) {
+                throw new IOException(
+                        "exit code %d: %s"
+                                .formatted(result.exitCode(), Text.printable(result.lastLine())));
+            }
+        }
+    }
+}

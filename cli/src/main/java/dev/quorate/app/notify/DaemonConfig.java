@@ -1,0 +1,142 @@
+package dev.quorate.app.notify;
+
+import dev.quorate.manager.spec.codec.DurationRange;
+import dev.quorate.manager.spec.codec.SpecFile;
+import dev.quorate.manager.spec.codec.SpecResult;
+import dev.quorate.manager.spec.value.DurationText;
+import dev.quorate.manager.spec.yaml.CharacterCheck;
+import dev.quorate.manager.spec.yaml.Field;
+import dev.quorate.manager.spec.yaml.ProblemCollector;
+import dev.quorate.manager.spec.yaml.ProblemCollector.TooManyProblemsException;
+import dev.quorate.manager.spec.yaml.Section;
+import dev.quorate.manager.spec.yaml.SectionSchema;
+import dev.quorate.manager.spec.yaml.YamlDocument;
+import dev.quorate.manager.spec.yaml.YamlNode;
+
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// The contents of `daemon.yaml` in the state directory.
+///
+/// @param labels added to every alert
+public record DaemonConfig(
+        List<Channel> channels, Map<String, String> labels, Optional<Heartbeat> heartbeat) {
+    static final String FILE = "daemon.yaml";
+
+    private static final DaemonConfig NONE =
+            new DaemonConfig(List.of(), Map.of(), Optional.empty());
+    private static final SectionSchema ROOT = schema(FILE, "notifications", "labels", "heartbeat");
+    private static final SectionSchema CHANNEL =
+            schema("notifications[]", "webhook", "alertmanager", "command");
+    private static final Field.Rule<ReceiverUrl> URL = value -> ReceiverUrl.parse(value.text());
+    private static final String URL_REMEDY = "use a URL such as \"https://hooks.example.com/etcd\"";
+    private static final String CHANNEL_REMEDY =
+            "give each list item one of webhook, alertmanager and command";
+
+    /// The URL of a dead man's switch, and the interval between calls.
+    public record Heartbeat(ReceiverUrl url, Duration every) {}
+
+    /// Reads the file. A missing or empty file configures nothing.
+    ///
+    /// @throws dev.quorate.OperatorException with the position of each problem
+    public static DaemonConfig read(Path stateDirectory) {
+        var file = stateDirectory.resolve(FILE);
+        if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            return NONE;
+        }
+        var problems = new ProblemCollector(file.toString());
+        var truncated = false;
+        try {
+            var config =
+                    new SpecFile(file, problems)
+                            .read()
+                            .filter(text -> CharacterCheck.passes(text, problems))
+                            .flatMap(text -> YamlDocument.read(text, problems))
+                            .map(root -> decode(root, problems));
+            if (problems.isEmpty()) {
+                return config.orElse(NONE);
+            }
+        } catch (TooManyProblemsException _) {
+            truncated = true;
+        }
+        throw new SpecResult.Invalid(file.toString(), problems.sorted(), truncated).toException();
+    }
+
+    private static DaemonConfig decode(YamlNode node, ProblemCollector problems) {
+        if (!(node instanceof YamlNode.Mapping mapping)) {
+            if (!(node instanceof YamlNode.Scalar scalar && scalar.isNull())) {
+                problems.add(node.at(), "", "is not a mapping", "start it with notifications:");
+            }
+            return NONE;
+        }
+        var root = Section.of(problems, "", node.at(), mapping, ROOT);
+        var channels = new ArrayList<Channel>();
+        if (root.has("notifications")) {
+            root.requireSections("notifications", CHANNEL, CHANNEL_REMEDY)
+                    .orElse(List.of())
+                    .forEach(item -> channels(item).forEach(channels::add));
+        }
+        if (root.has("notifications") && channels.isEmpty() && problems.isEmpty()) {
+            root.refuse("notifications", "has no channel", CHANNEL_REMEDY);
+        }
+        return new DaemonConfig(
+                channels.stream().distinct().toList(),
+                root.field("labels").map(DaemonConfig::labels).orElse(Map.of()),
+                root.section("heartbeat", schema("heartbeat", "url", "every"))
+                        .flatMap(DaemonConfig::heartbeat));
+    }
+
+    private static List<Channel> channels(Section item) {
+        var channels = new ArrayList<Channel>();
+        item.section("webhook", schema("webhook", "url"))
+                .flatMap(webhook -> webhook.require("url", URL, URL_REMEDY))
+                .ifPresent(url -> channels.add(new Channel.Webhook(url)));
+        var urls = "list each instance, for example [\"http://alertmanager.example.com:9093\"]";
+        item.section("alertmanager", schema("alertmanager", "urls"))
+                .flatMap(alertmanager -> alertmanager.requireList("urls", URL, urls))
+                .orElse(List.of())
+                .forEach(url -> channels.add(new Channel.Alertmanager(url)));
+        if (item.has("command")) {
+            var remedy = "list a program and its arguments, for example [/usr/local/bin/page-me]";
+            var command =
+                    item.requireList("command", YamlNode.Scalar::text, remedy).orElse(List.of());
+            // The daemon and a user's shell have different search paths and working directories.
+            if (!command.isEmpty() && !command.getFirst().startsWith("/")) {
+                item.refuse("command", "the program is not an absolute path", remedy);
+            }
+            channels.add(new Channel.Command(command));
+        }
+        return channels;
+    }
+
+    private static Map<String, String> labels(Field field) {
+        var remedy = "use names and values such as {site: eu-1}";
+        var labels = new TreeMap<String, String>();
+        for (var label : field.entries(remedy)) {
+            if (Alert.OWN_LABELS.contains(label.name()) || !label.name().matches("[a-zA-Z]\\w*")) {
+                label.refuseKey("is reserved or not a valid label name", remedy);
+            }
+            label.read(YamlNode.Scalar::text, remedy)
+                    .ifPresent(value -> labels.put(label.name(), value));
+        }
+        return labels;
+    }
+
+    private static Optional<Heartbeat> heartbeat(Section section) {
+        var range = new DurationRange(DurationText.parse("1s"), DurationText.parse("1d"));
+        var every = section.optional("every", range, "use a duration such as 1m");
+        return section.require("url", URL, URL_REMEDY)
+                .map(url -> new Heartbeat(url, every.orElse(Duration.ofMinutes(1))));
+    }
+
+    private static SectionSchema schema(String path, String... keys) {
+        return new SectionSchema(path, List.of(keys), Map.of());
+    }
+}

@@ -1,0 +1,55 @@
+package dev.quorate.app.notify;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Sends a test alert to each channel.
+public record NotificationService(AppContext app) {
+    /// The outcome for one channel.
+    public record Delivery(String channel, boolean delivered, Optional<String> error) {}
+
+    /// Does not call the heartbeat URL, because a call would hide a missed RPO.
+    public List<Delivery> test() throws IOException, InterruptedException {
+        var home = app.stateDirectory().root();
+        var config = DaemonConfig.read(home);
+        if (config.channels().isEmpty()) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.NO_CHANNEL,
+                    "no notification channel is configured in " + home.resolve(DaemonConfig.FILE),
+                    "Nothing was sent.",
+                    "add this line to the file: notifications: [{webhook: {url:"
+                            + " \"https://HOST/PATH\"}}]");
+        }
+        var labels = new TreeMap<>(config.labels());
+        labels.putAll(Map.of("alertname", "QuorateTest", "severity", "info"));
+        var summary =
+                Map.of("summary", "test from quorate daemon notify-test; no action is needed");
+        var now = app.clock().instant();
+        var alert = new Alert(labels, summary, now, Optional.empty());
+        var deliveries = new ArrayList<Delivery>();
+        for (var channel : config.channels()) {
+            Optional<String> error = Optional.empty();
+            try {
+                channel.send(alert, now);
+                // Alertmanager would not forward an alert that ends at once. There, it expires.
+                if (!(channel instanceof Channel.Alertmanager)) {
+                    channel.send(alert.endingAt(app.clock().instant()), now);
+                }
+            } catch (IOException failed) {
+                error = Optional.of(String.valueOf(failed.getMessage()));
+            }
+            deliveries.add(new Delivery(channel.name(), error.isEmpty(), error));
+        }
+        return deliveries;
+    }
+}

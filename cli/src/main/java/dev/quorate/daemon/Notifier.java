@@ -1,0 +1,101 @@
+package dev.quorate.daemon;
+
+import dev.quorate.app.notify.Alert;
+import dev.quorate.app.notify.Channel;
+import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.notify.Outbox;
+import dev.quorate.app.status.Condition;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+
+/// Sends conditions to the channels while this daemon is active. Each channel has its own thread,
+/// so a receiver that is down delays nothing else.
+final class Notifier implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
+
+    /// Alertmanager forgets its alerts when it restarts.
+    private static final Duration RESEND_INTERVAL = Duration.ofSeconds(30);
+
+    private final DaemonConfig config;
+    private final InstantSource clock;
+    private final List<Outbox> outboxes;
+    private final List<Thread> senders;
+    private volatile boolean closed;
+
+    Notifier(DaemonConfig config, Path stateDirectory, InstantSource clock) {
+        this.config = config;
+        this.clock = clock;
+        this.outboxes =
+                config.channels().stream().map(each -> new Outbox(stateDirectory, each)).toList();
+        this.senders =
+                outboxes.stream()
+                        .map(each -> Thread.ofVirtual().name("notify").start(() -> send(each)))
+                        .toList();
+    }
+
+    /// Queues the differences from the cluster's previous conditions.
+    void update(String cluster, List<Condition> active) {
+        var now = clock.instant();
+        var alerts =
+                active.stream().map(each -> Alert.of(cluster, each, config.labels(), now)).toList();
+        outboxes.forEach(outbox -> outbox.update(cluster::equals, alerts, now));
+    }
+
+    /// Ends the alerts of all other clusters, which were destroyed or forgotten.
+    void retain(Set<String> clusters) {
+        var now = clock.instant();
+        outboxes.forEach(outbox -> outbox.update(name -> !clusters.contains(name), List.of(), now));
+    }
+
+    private void send(Outbox outbox) {
+        var channel = outbox.channel();
+        var retry = new RetryDelay();
+        var failing = false;
+        try {
+            while (!closed) {
+                try {
+                    outbox.deliver(clock);
+                    if (channel instanceof Channel.Alertmanager) {
+                        for (var alert : outbox.firing()) {
+                            channel.send(alert, clock.instant());
+                        }
+                    }
+                    if (failing) {
+                        LOG.info("notifications to {} work again", channel.name());
+                    }
+                    failing = false;
+                    retry.reset();
+                } catch (IOException | RuntimeException failed) {
+                    if (!failing && !closed) {
+                        LOG.warn(
+                                "cannot notify {}, retrying: {}",
+                                channel.name(),
+                                failed.getMessage());
+                    }
+                    failing = true;
+                }
+                outbox.await(failing ? retry.next() : RESEND_INTERVAL);
+            }
+        } catch (InterruptedException _) {
+            // The next daemon sends the rest.
+        }
+    }
+
+    /// Waits briefly, so that a command that is running is killed before the process exits.
+    @Override
+    public void close() throws InterruptedException {
+        closed = true;
+        senders.forEach(Thread::interrupt);
+        for (var sender : senders) {
+            sender.join(Duration.ofSeconds(1));
+        }
+    }
+}

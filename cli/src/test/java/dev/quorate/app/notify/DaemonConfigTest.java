@@ -1,0 +1,82 @@
+package dev.quorate.app.notify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/// Tests the reading of `daemon.yaml`.
+class DaemonConfigTest {
+    @TempDir Path home;
+
+    private DaemonConfig read(String text) throws IOException {
+        Files.writeString(home.resolve("daemon.yaml"), text);
+        return DaemonConfig.read(home);
+    }
+
+    @Test
+    void readsTheExampleInTheReference() throws IOException {
+        var page = Files.readString(Path.of("../docs/reference/daemon-config.md"));
+
+        var config = read(page.split("```(yaml)?", -1)[1]);
+
+        assertThat(config.channels())
+                .extracting(Channel::name)
+                .containsExactly(
+                        "webhook https://hooks.example.com",
+                        "alertmanager http://alertmanager-1.example.com:9093",
+                        "alertmanager http://alertmanager-2.example.com:9093",
+                        "command /usr/local/bin/page-me");
+        assertThat(config.labels()).containsEntry("site", "eu-1");
+        assertThat(config.heartbeat().orElseThrow().every()).isEqualTo(Duration.ofMinutes(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "# nothing yet\n", "---\n"})
+    void emptyFileConfiguresNothing(String text) throws IOException {
+        assertThat(read(text)).isEqualTo(DaemonConfig.read(home.resolve("missing")));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    notifications: [{webhook: {url: "ftp://h/s3cret"}}]   | webhook.url: is not an http or https URL
+                    notifications: [{webhook: {url: "http://h/ s3cret"}}] | is not an http or https URL
+                    notifications: [{webhook: {url: "http://h:99999/"}}]  | is not an http or https URL
+                    notifications: [{webhook: "http://h/s3cret"}]         | expected a mapping
+                    notifications: [{webhook: {}}]                        | webhook.url: is missing
+                    notifications: [{alertmanager: {url: "http://h"}}]    | did you mean urls?
+                    notifications: [{command: [page-me, s3cret]}]         | not an absolute path
+                    notifications: [{command: /bin/true}]                 | expected a non-empty list
+                    notifications: [{}]                                   | has no channel
+                    heartbeat: {url: "http://h/s3cret", every: 0s}        | is shorter than 1s
+                    heartbeat: {url: "http://h/s3cret", enabled: true}    | valid keys in heartbeat are url, every
+                    labels: {cluster: prod}                               | is reserved
+                    labels: {a-b: c}                                      | not a valid label name
+                    heartbeat: {url: "http://h/s3cret"]                   | invalid YAML
+                    [a]                                                   | is not a mapping
+                    """)
+    void reportsTheFileAndLineButNoSecret(String text, String message) {
+        var error = catchThrowableOfType(OperatorException.class, () -> read("# comment\n" + text));
+
+        assertThat(error.failure()).isEqualTo(Failure.BAD_INPUT);
+        assertThat(error.problem())
+                .startsWith(home.resolve("daemon.yaml") + ":2:")
+                .contains(message)
+                .doesNotContain("s3cret");
+    }
+}

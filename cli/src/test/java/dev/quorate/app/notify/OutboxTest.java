@@ -1,0 +1,137 @@
+package dev.quorate.app.notify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import dev.quorate.app.status.Condition;
+import dev.quorate.manager.json.RecordFile;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Tests the queue of a channel, with a command that fails while the file `down` exists.
+class OutboxTest {
+    private static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
+    private static final InstantSource CLOCK = InstantSource.fixed(NOON);
+
+    @TempDir Path home;
+
+    private Outbox outbox() {
+        var script = "cd \"$0\" && ! test -e down && echo \"$QUORATE_ALERT\" >>sent";
+        return new Outbox(
+                home, new Channel.Command(List.of("/bin/sh", "-c", script, home.toString())));
+    }
+
+    private static void update(Outbox outbox, String cluster, String... members) {
+        var type = Condition.Type.MEMBER_UNHEALTHY;
+        var alerts =
+                Stream.of(members)
+                        .map(member ->
+                                new Condition(
+                                        type,
+                                        type.severity(),
+                                        member,
+                                        member,
+                                        Optional.empty(),
+                                        Optional.empty()))
+                        .map(condition -> Alert.of(cluster, condition, Map.of(), NOON))
+                        .toList();
+        outbox.update(cluster::equals, alerts, NOON);
+    }
+
+    private List<String> deliver(Outbox outbox) throws Exception {
+        outbox.deliver(CLOCK);
+        return Files.readAllLines(home.resolve("sent"));
+    }
+
+    @Test
+    void keepsTheOrderAcrossAnOutageAndARestart() throws Exception {
+        Files.createFile(home.resolve("down"));
+        var first = outbox();
+        update(first, "dev", "a");
+        update(first, "prod", "a");
+        update(first, "dev", "b");
+        assertThatIOException().isThrownBy(() -> first.deliver(CLOCK));
+        Files.delete(home.resolve("down"));
+
+        assertThat(deliver(outbox()))
+                .containsExactly(
+                        "[firing] dev: a",
+                        "[firing] prod: a",
+                        "[firing] dev: b",
+                        "[resolved] dev: a");
+    }
+
+    @Test
+    void afterARestartSendsOnlyWhatHasChanged() throws Exception {
+        var first = outbox();
+        update(first, "dev", "a", "b");
+        first.deliver(CLOCK);
+
+        var second = outbox();
+        update(second, "dev", "b");
+
+        assertThat(deliver(second))
+                .containsExactly("[firing] dev: a", "[firing] dev: b", "[resolved] dev: a");
+    }
+
+    @Test
+    void deliversWhileTheQueueCannotBeStoredAndStoresItLater() throws Exception {
+        var inTheWay = Files.createFile(home.resolve("outbox"));
+        var outbox = outbox();
+        update(outbox, "dev", "a");
+        assertThat(deliver(outbox)).containsExactly("[firing] dev: a");
+
+        Files.delete(inTheWay);
+        update(outbox, "dev", "a");
+
+        assertThat(outbox().firing()).hasSize(1).isEqualTo(outbox.firing());
+    }
+
+    @Test
+    void sendsCurrentAlertsAgainIfTheQueueIsCorrupt() throws Exception {
+        update(outbox(), "dev", "a");
+        Files.writeString(file(), "{\"form");
+
+        var outbox = outbox();
+        update(outbox, "dev", "a");
+
+        assertThat(deliver(outbox)).containsExactly("[firing] dev: a");
+    }
+
+    @Test
+    void fullQueueKeepsTheLastStateOfEachAlert() throws Exception {
+        var inTheWay = Files.createFile(home.resolve("outbox"));
+        var outbox = outbox();
+        update(outbox, "prod", "old");
+        for (var i = 0; i < Outbox.PENDING_MAX / 2 + 2; i++) {
+            update(outbox, "dev", "flapping");
+            update(outbox, "dev");
+        }
+        Files.delete(inTheWay);
+        update(outbox, "dev");
+
+        var pending =
+                new RecordFile<>(file(), Outbox.OutboxFile.class).read().orElseThrow().pending();
+
+        assertThat(pending).hasSize(Outbox.PENDING_MAX);
+        assertThat(pending.getFirst().cluster()).isEqualTo("prod");
+        assertThat(pending.getLast().status()).isEqualTo("resolved");
+    }
+
+    private Path file() throws IOException {
+        try (var files = Files.list(home.resolve("outbox"))) {
+            return files.findFirst().orElseThrow();
+        }
+    }
+}
