@@ -7,7 +7,7 @@
   @for(var lane : lanes)
     !{var top = lane.scale().isEmpty() ? 4 : 28;}
     <svg class="chart" height="${top + lane.height() + (lane.scale().isEmpty() ? 4 : 10)}" role="group" aria-label="${lane.title()}">
-      <text class="title" x="-64" y="${lane.scale().isEmpty() ? 16 : 13}">${lane.title()}</text>
+      <text class="title" x="-74" y="${lane.scale().isEmpty() ? 16 : 13}">${lane.title()}</text>
       <g transform="translate(0 ${top})">
         @for(var tick : ticks)
           <line x1="${tick.x()}" x2="${tick.x()}" y2="${lane.height()}"/>
@@ -35,7 +35,7 @@
     </svg>
   @endfor
   <svg class="chart" height="18">
-    <text x="-64" y="13">UTC</text>
+    <text x="-74" y="13">UTC</text>
     @for(var tick : ticks)
       <a href="?${tick.query()}${selection}" class="${tick.minor() ? "minor" : null}"><title>Zoom in</title><text x="${tick.x()}" y="13" text-anchor="middle">${tick.text()}</text></a>
     @endfor

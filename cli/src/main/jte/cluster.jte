@@ -69,8 +69,8 @@
     @template.ranges("Activity", chart.range(), chart.range().links(frame.now(), Optional.empty(), ""))
     @template.chart(chart = chart, lanes = List.of(chart.database(), chart.puts(), chart.deletes()))
     <div class="legend">
-      @template.legend(Mark.SOLID, "in use; writes")
-      @template.legend(Mark.PALE, "free pages; writes that were archived late")
+      @template.legend(Mark.SOLID, "size in use")
+      @template.legend(Mark.PALE, "free pages, or writes that were archived late")
       @template.legend(Mark.NO_DATA, "not observed")
     </div>
   </section>

@@ -292,6 +292,8 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
             lane.points()
                     .add(new Point(worst.x(), worst.mark(), worst.tooltip() + others, worst.url()));
         }
+        // On a narrow screen, points overlap, and the last one is on top.
+        lane.points().sort(Comparator.comparing(Point::mark).reversed());
         return lane;
     }
 
@@ -326,7 +328,9 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
     }
 
     private Box box(Bucket bucket, double level, String style) {
-        return new Box(x(bucket.start()), width(bucket), level, style, "");
+        // Neighbors overlap slightly, because rounding would leave lines between them.
+        var width = percent(1.0 / series.buckets().size() + 0.00005);
+        return new Box(x(bucket.start()), width, level, style, "");
     }
 
     private Instant end(Bucket bucket) {

@@ -55,7 +55,10 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                 new Fact(
                         "Current keys",
                         total.map(size -> Text.size(size.bytes())).orElse(UNKNOWN),
-                        total.map(size -> Text.count(size.keys(), "key")).orElse("")));
+                        total.map(size ->
+                                        Text.number(size.keys())
+                                                + (size.keys() == 1 ? " key" : " keys"))
+                                .orElse("")));
         facts.add(
                 new Fact(
                         "Old versions",

@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What `layout.jte` shows around every page.
+/// Holds the title, the tabs and the data age that `layout.jte` shows around every page.
 ///
 /// @param url the address from which the page refreshes itself; null if it does not
 /// @param probedAt the oldest probe that the page is based on

@@ -10,9 +10,10 @@ function showAge() {
   const elapsed = Date.now() - refreshedAt;
   const refreshes = document.getElementById('page').hasAttribute('hx-get');
   const offline = refreshes && (problem !== '' || elapsed > OFFLINE_AFTER_MS);
+  const cause = problem || (getSelection().isCollapsed ? '' : 'Refreshing pauses while text is selected.');
   const notice = document.getElementById('offline');
   notice.hidden = !offline;
-  notice.textContent = `This page is out of date: the last refresh was ${age(elapsed)} ago. ${problem}`;
+  notice.textContent = `This page is out of date: the last refresh was ${age(elapsed)} ago. ${cause}`;
   document.body.classList.toggle('offline', offline);
   document.querySelectorAll('[data-age]').forEach(each => each.textContent = age(Number(each.dataset.age) + elapsed));
 }
