@@ -125,7 +125,9 @@ class InPlaceIT {
         assertThat(cluster.status().path("next").asString()).contains("quorate " + restore);
         quorate.run(words("member start -c dev --yes")).expectRefusal(6, restore);
         quorate.run(words("cluster apply -c dev --yes")).expectRefusal(6, restore);
-        assertThat(quorate.succeed(words(restore)).err()).contains("resumes the restore");
+        var resumed = quorate.succeed(words(restore));
+        assertThat(resumed.err()).contains("resumes the restore");
+        assertThat(resumed.out()).doesNotContain("unavailable for");
         assertThat(get(cluster, first, "config")).isEqualTo("good");
         awaitArchived(put(cluster, first, "config", "discarded"));
 
@@ -207,6 +209,32 @@ class InPlaceIT {
 
     @Test
     @Tag("full")
+    void restoresPointFromBeforeDowngradeWithItsOwnVersion() throws Exception {
+        var cluster = quorate.create("dev", 3, "3.7.3");
+        var first = cluster.endpoints().getFirst();
+        long newer = put(cluster, first, "config", "newer");
+        quorate.succeed(words("cluster upgrade %s -c dev --yes".formatted(VERSION)));
+        put(cluster, first, "config", "older");
+        var backups = quorate.succeed(words("backup list -c dev -o json")).json().path("items");
+        var id =
+                backups.valueStream()
+                        .filter(backup -> backup.toString().contains("3.7.3"))
+                        .findFirst()
+                        .orElseThrow()
+                        .path("id")
+                        .asString();
+        var run =
+                quorate.succeed(
+                        words("restore run -c dev --in-place --confirm dev --to-snapshot " + id));
+        assertThat(run.err()).contains("cannot read this backup");
+        assertThat(run.out()).contains("Restored revision " + newer);
+        assertThat(ManagedCluster.each(cluster.status(), "version")).containsOnly("3.7.3");
+        quorate.succeed(words("restore undo -c dev --confirm dev"));
+        assertThat(get(cluster, first, "config")).isEqualTo("older");
+    }
+
+    @Test
+    @Tag("full")
     void recoversQuorumFromSurvivorThatIsAheadOfBackups() throws Exception {
         var cluster = quorate.create("dev", 3, VERSION);
         var survivor = cluster.endpoints().getLast();
@@ -278,6 +306,13 @@ class InPlaceIT {
                     .containsPattern("dev-3 +local-3 +\\d+ +-")
                     .containsPattern("backup .* " + last + " +selected");
             writer.verifyAllPresent(cluster);
+            assertThat(
+                            Instant.parse(
+                                    cluster.status()
+                                            .path("protection")
+                                            .path("windowEnd")
+                                            .asString()))
+                    .isAfter(state().record().inPlace().orElseThrow().at());
         }
     }
 

@@ -179,7 +179,7 @@ public record RolloutService(AppContext app) {
     }
 
     /// Also finds the target's binaries, so that a version that does not exist fails here.
-    private Optional<Refuse> removedFlags(
+    public Optional<Refuse> removedFlags(
             ClusterSpec spec, EtcdVersion target, ProgressListener progress)
             throws IOException, InterruptedException {
         var known =

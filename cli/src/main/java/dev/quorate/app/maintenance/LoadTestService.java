@@ -68,7 +68,7 @@ public record LoadTestService(AppContext app) {
                     "etcd rejects writes (%s alarm)".formatted(view.alarms().firstKey()),
                     status);
         }
-        var growth = rate * duration.toSeconds() / 2 * PUT_BYTES;
+        var growth = (Workload.KEYS + rate * duration.toSeconds() / 2) * PUT_BYTES;
         var quota = cluster.isExternal() ? externalQuota : cluster.spec().etcd().quotaBytes();
         var size =
                 view.answers().stream()

@@ -34,7 +34,7 @@ final class Workload {
     static final Duration LEASE_TTL = Duration.ofSeconds(60);
 
     static final Duration DEADLINE = Duration.ofSeconds(5);
-    private static final int KEYS = 200;
+    static final int KEYS = 200;
     private static final int LIST_KEYS = 50;
     private static final int LIST_EVERY = 20;
     private static final int PENDING_MAX = 2_000;

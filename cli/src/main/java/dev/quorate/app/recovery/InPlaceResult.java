@@ -9,8 +9,8 @@ import java.util.Optional;
 /// @param servedRevision the first revision of the restored cluster
 /// @param matchesSource false if a client compacted the cluster before it could be compared
 /// @param savedBackup the backup of the state before the restore
-/// @param outageSeconds from stopping the first old member until all new ones were healthy, or the
-///   part of that in a resumed run
+/// @param outageSeconds from stopping the first old member until all new ones were healthy; empty
+///   if the outage may have begun earlier
 public record InPlaceResult(
         String cluster,
         String operation,
@@ -21,4 +21,4 @@ public record InPlaceResult(
         long keys,
         boolean matchesSource,
         Optional<String> savedBackup,
-        Duration outageSeconds) {}
+        Optional<Duration> outageSeconds) {}

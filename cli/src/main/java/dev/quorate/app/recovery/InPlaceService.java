@@ -13,7 +13,9 @@ import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.SnapshotFileService;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.cluster.RolloutService;
 import dev.quorate.app.cluster.Timeouts;
+import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.status.IncompleteLifecycle;
@@ -104,7 +106,11 @@ public final class InPlaceService implements Closeable {
     /// @param request identifies the source; see [ClusterRecord.InPlace]
     /// @param origin the point at which the new lineage forks
     public record Work(
-            String request, RestoreService.Plan source, String origin, Intent.Restore intent) {}
+            String request, RestoreService.Plan source, String origin, Intent.Restore intent) {
+        EtcdVersion version() {
+            return source.preview().plan().options().version();
+        }
+    }
 
     /// Waits until no other command is changing the cluster.
     public InPlaceService(
@@ -434,7 +440,7 @@ public final class InPlaceService implements Closeable {
             List<RecoverySource> sources,
             Optional<String> selected,
             List<String> notes)
-            throws IOException {
+            throws IOException, InterruptedException {
         var members = work.intent().placements();
         var preview = PlanPreview.ofInPlace(spec, view, work.intent());
         refuseIf(Optional.of(preview.end()));
@@ -466,7 +472,20 @@ public final class InPlaceService implements Closeable {
                     "This replaces an unfinished restore. Its data is quarantined, and also backed"
                             + " up if its members have quorum.");
         }
-        if (!version.equals(spec.version())) {
+        var restored = work.version();
+        if (!restored.equals(version)) {
+            notes.add(
+                    "etcd %s cannot read this backup, so the cluster and its spec are changed to etcd %s."
+                            .formatted(version, restored));
+            var flags = new RolloutService(app).removedFlags(spec, restored, progress).orElse(null);
+            if (flags != null) {
+                throw refused(
+                        flags.code(),
+                        "this backup needs another etcd version, and " + flags.problem(),
+                        "quorate cluster apply -f FILE -c %1$s  # without these flags; or restore a"
+                                + " later point");
+            }
+        } else if (!version.equals(spec.version())) {
             notes.add(
                     "The members last ran etcd %s, so the spec is changed from %s to that version."
                             .formatted(version, spec.version()));
@@ -508,7 +527,10 @@ public final class InPlaceService implements Closeable {
 
     /// Runs the restore, or resumes it.
     public InPlaceResult apply(InPlacePlan plan) throws IOException, InterruptedException {
-        var restorer = new InPlaceRestorer(cluster, app.binaries(version, progress));
+        var restorer =
+                new InPlaceRestorer(
+                        cluster,
+                        app.binaries(plan.work().map(Work::version).orElse(version), progress));
         var user = options.caller().user();
         InPlaceRestorer.Report report;
         try (var lock =
@@ -548,8 +570,25 @@ public final class InPlaceService implements Closeable {
             }
             restorer.finish(lock);
         }
+        try {
+            Jobs.of(app, each -> app.binaries(each, progress), options.identities()).scan(cluster);
+        } catch (OperatorException | IOException failed) {
+            progress.note(
+                    "warning: status shows the old recovery window until the daemon can list the"
+                            + " backup store");
+        }
         var done = cluster.record();
+        // Otherwise the outage began before this command.
+        var outage =
+                Optional.of(report.operation().took())
+                        .filter(_ ->
+                                !restoring()
+                                        && !done.inPlace()
+                                                .orElseThrow()
+                                                .request()
+                                                .startsWith(RECOVERY));
         var saved = done.inPlace().orElseThrow().previous().backup();
+
         var verified = report.verification();
         return new InPlaceResult(
                 cluster.name(),
@@ -561,7 +600,7 @@ public final class InPlaceService implements Closeable {
                 verified.keys(),
                 verified.matchesSnapshot(),
                 saved,
-                report.operation().took());
+                outage);
     }
 
     /// Does everything that can be done while the old members run, and returns the new record.

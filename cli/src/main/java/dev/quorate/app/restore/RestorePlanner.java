@@ -45,7 +45,14 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
 
     RestorePlan plan(RestoreSources sources, RestorePoint point) throws IOException {
         var bump = request.bump(sources.highestRevision());
-        var version = request.version().orElse(backupVersion(point).runnable());
+        // An in-place restore may have to work while the cluster is down and cannot change its
+        // version first.
+        var inPlace = request.destination() instanceof RestoreRequest.InPlace;
+        var version =
+                request.version()
+                        .filter(wanted ->
+                                !inPlace || wanted.canStartOnDataFrom(backupVersion(point)))
+                        .orElse(backupVersion(point).runnable());
         VersionCompatibility.check(backupVersion(point), version);
         return new RestorePlan(point, new RebuildOptions(bump, request.keepHistory(), version));
     }

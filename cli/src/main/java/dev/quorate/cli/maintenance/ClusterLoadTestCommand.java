@@ -93,7 +93,7 @@ public final class ClusterLoadTestCommand extends ChangeCommand {
                     "Plan: send %s requests per second for %s to keys under %s"
                             .formatted(Text.number(rate), Text.duration(duration), plan.prefix()));
             terminal.note(
-                    "  The writes add up to %s of history to the database and the archive."
+                    "  The writes add about %s of history to the database and the archive."
                             .formatted(Text.size(plan.growthBytes())));
             plan.stoppedLeader()
                     .ifPresent(leader ->

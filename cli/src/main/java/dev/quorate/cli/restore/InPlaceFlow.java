@@ -164,12 +164,15 @@ final class InPlaceFlow {
 
     private static void print(InPlaceResult result, Terminal terminal) {
         terminal.data(
-                "Restored revision %d into cluster \"%s\" (%s); it was unavailable for %s"
+                "Restored revision %d into cluster \"%s\" (%s)%s"
                         .formatted(
                                 result.revision(),
                                 result.cluster(),
                                 Text.count(result.members(), "member"),
-                                Text.duration(result.outageSeconds())));
+                                result.outageSeconds()
+                                        .map(outage ->
+                                                "; it was unavailable for " + Text.duration(outage))
+                                        .orElse("")));
         terminal.note(field("Revision", "bumped to " + result.servedRevision()));
         terminal.note(
                 result.matchesSource()

@@ -19,12 +19,7 @@ public final class VersionCompatibility {
                 ErrorCode.VERSION_SKEW,
                 "cannot restore a backup of etcd %s into etcd %s".formatted(taken, target),
                 "Nothing was changed.",
-                "use etcd %d.%d or %d.%d: pass --etcd-version %s, or set the version in the spec"
-                        .formatted(
-                                taken.major(),
-                                taken.minor(),
-                                taken.major(),
-                                taken.minor() + 1,
-                                taken));
+                "pass --etcd-version %s, or set that version in the spec"
+                        .formatted(taken.runnable()));
     }
 }
