@@ -26,7 +26,7 @@ final class FleetBench {
     private static final Duration READY_MAX = Duration.ofMinutes(5);
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(3);
     private static final int FIRST_PORT = 10_000;
-    private static final int METRICS_PORT = 31_980;
+    static final int METRICS_PORT = 31_980;
     private static final int FROZEN_SHARE = 10;
     private static final double MEBIBYTE = 1024 * 1024;
     private static final Pattern PROBE_TIMESTAMP =
@@ -37,7 +37,7 @@ final class FleetBench {
     private final Path directory;
     private final Duration time;
 
-    private FleetBench(Path launcher, Path directory, Duration time) {
+    FleetBench(Path launcher, Path directory, Duration time) {
         this.launcher = launcher;
         this.directory = directory;
         this.time = time;
@@ -134,7 +134,7 @@ final class FleetBench {
         return sorted.get((int) Math.min(sorted.size() - 1, sorted.size() * share));
     }
 
-    private static Process fleet(Path home, int clusters, int frozen) throws IOException {
+    static Process fleet(Path home, int clusters, int frozen) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx1g",
@@ -152,7 +152,7 @@ final class FleetBench {
                 .start();
     }
 
-    private Process daemon(Path home) throws IOException {
+    Process daemon(Path home) throws IOException {
         var builder =
                 new ProcessBuilder(
                                 launcher.toString(),
@@ -166,7 +166,7 @@ final class FleetBench {
         return builder.start();
     }
 
-    private static void awaitReady(Process daemon) throws IOException, InterruptedException {
+    static void awaitReady(Process daemon) throws IOException, InterruptedException {
         var began = System.nanoTime();
         while (!ready()) {
             if (!daemon.isAlive() || System.nanoTime() - began > READY_MAX.toNanos()) {

@@ -7,6 +7,7 @@ import dev.quorate.backup.archiver.WatchOutcome.RolledBack;
 import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ActiveSegment.FooterData;
 import dev.quorate.backup.log.segment.LocalSegment;
@@ -56,6 +57,7 @@ final class WatchConsumer {
     private final InstantSource clock;
     private final BooleanSupplier stopping;
     private final ChangeListener listener;
+    private final LineageId lineage;
 
     private final List<LocalSegment> unmerged = new ArrayList<>();
     private Instant earliest;
@@ -81,6 +83,7 @@ final class WatchConsumer {
             Instant earliest,
             ChangeListener listener) {
         this.listener = listener;
+        this.lineage = active.position().lineage();
         this.active = active;
         this.spool = spool;
         this.gate = gate;
@@ -197,7 +200,7 @@ final class WatchConsumer {
             }
             active.event(change.deletion(), change.keyValue());
             leases.observe(change.lease());
-            listener.received(active.position().lineage(), change, openEvents++, earliest);
+            listener.received(lineage, change, openEvents++, earliest);
         }
         // A revision can continue in the next fragment. All revisions are complete after the last
         // fragment.

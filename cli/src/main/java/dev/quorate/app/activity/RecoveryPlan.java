@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What a restore of one point on the timeline would do, and the commands that run it.
+/// Describes a restore of one point on the timeline, and the commands that run it.
 ///
 /// @param point empty if the point cannot be restored
 /// @param problem why the point cannot be restored

@@ -4,12 +4,14 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.daemon.ListenAddress;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -50,11 +52,12 @@ import java.util.stream.Collectors;
         },
         footer = {
             "  quorate demo",
-            "  quorate demo --keep",
+            "  quorate demo --ui",
             "  quorate demo --store s3://etcd-backups/demo"
         })
 public final class DemoCommand extends BaseCommand {
     private static final int WRITES_BEFORE_BACKUP = 300;
+    private static final int CUSTOMERS = 600;
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final List<String> CONFIG_KEYS =
             List.of("config/database", "config/features", "config/routes");
@@ -63,6 +66,13 @@ public final class DemoCommand extends BaseCommand {
             names = "--keep",
             description = "Keep the temporary directory and leave the restored cluster running.")
     private boolean keep;
+
+    @Option(
+            names = "--ui",
+            description =
+                    "Show the dashboard instead: leave a cluster with a repair, a mass deletion and"
+                        + " a drill in its history running until Ctrl-C, and print a login link.")
+    private boolean ui;
 
     @Option(
             names = "--etcd-version",
@@ -105,6 +115,10 @@ public final class DemoCommand extends BaseCommand {
                 if (address.isPresent()) {
                     shell.app().clusters().change(cluster, cluster.spec().withStore(address.get()));
                 }
+                if (ui) {
+                    showDashboard(shell, cluster);
+                    return ExitCode.DONE;
+                }
                 acknowledged = runWithDaemon(shell, cluster);
                 killAndWipe(shell, cluster, cluster.spec().hosts());
             }
@@ -127,11 +141,15 @@ public final class DemoCommand extends BaseCommand {
             shell.result(
                     "Snapshot of revision %d stored and verified"
                             .formatted(backup.get("revision").asLong()));
-            try (var _ = DemoDaemon.start(shell)) {
+            try (var _ = DemoDaemon.start(shell, new ListenAddress.Off())) {
                 DemoShell.await("the daemon", () -> cluster.state().reconcileStatus().isPresent());
                 awaitArchived(cluster, backup.get("revision").asLong());
                 shell.result("The daemon is monitoring the cluster and archiving every change");
-                loseMember(shell, cluster, writer);
+                loseMember(shell, cluster);
+                shell.print(
+                        "  The longest pause between two writes was "
+                                + Text.duration(writer.longestGap()));
+                shell.show("member list -c demo");
                 undoDelete(shell, cluster);
                 shell.heading("5. Lose the whole cluster");
                 writer.close();
@@ -146,7 +164,45 @@ public final class DemoCommand extends BaseCommand {
         }
     }
 
-    private static void loseMember(DemoShell shell, Cluster cluster, DemoWriter writer)
+    /// Gives the cluster a history, and keeps it busy until the user interrupts the demo.
+    private static void showDashboard(DemoShell shell, Cluster cluster)
+            throws IOException, InterruptedException, EtcdException {
+        shell.heading("2. Start the daemon and clients that write continuously");
+        try (var _ = DemoDaemon.start(shell, ListenAddress.parse("127.0.0.1:0"));
+                var client = client(cluster, TIMEOUT)) {
+            awaitArchived(cluster, 1);
+            try (var _ = new DemoLoad(client(cluster, DemoWriter.TIMEOUT))) {
+                for (int i = 0; i < CUSTOMERS; i++) {
+                    client.put("/customers/eu/" + i, DemoLoad.value(900));
+                }
+                shell.run("backup now -c demo");
+                shell.result("Snapshot stored and verified");
+                loseMember(shell, cluster);
+                shell.heading("4. Test a restore");
+                shell.run("dr drill -c demo");
+                shell.result("The drill passed");
+                shell.heading("5. Delete keys by mistake");
+                shell.command("etcdctl del --prefix /customers/eu/");
+                awaitArchived(cluster, client.deletePrefix("/customers/eu/"));
+                shell.result(
+                        "%d keys are gone. To restore them, click the spike on the Recovery page"
+                                .formatted(CUSTOMERS));
+                shell.heading("6. Open the dashboard");
+                shell.print("  " + shell.json("ui").get("url").asString());
+                shell.print("");
+                shell.print(
+                        "The link works once. To get another, or to run the commands that the"
+                                + " dashboard shows, first run:");
+                shell.print(
+                        "  export QUORATE_HOME="
+                                + ShellText.quoted(shell.app().stateRoot().toString()));
+                shell.print("Press Ctrl-C to end the demo.");
+                shell.awaitInterrupt();
+            }
+        }
+    }
+
+    private static void loseMember(DemoShell shell, Cluster cluster)
             throws IOException, InterruptedException {
         shell.heading("3. Lose the leader and its data");
         var leader = cluster.observe(TIMEOUT).leader().orElseThrow();
@@ -165,9 +221,6 @@ public final class DemoCommand extends BaseCommand {
                         .formatted(
                                 leader.member().name(),
                                 Text.duration(cluster.spec().replacement().dataLost())));
-        shell.print(
-                "  The longest pause between two writes was " + Text.duration(writer.longestGap()));
-        shell.show("member list -c demo");
     }
 
     private static void undoDelete(DemoShell shell, Cluster cluster)

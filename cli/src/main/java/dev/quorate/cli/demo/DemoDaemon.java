@@ -24,7 +24,7 @@ final class DemoDaemon implements AutoCloseable {
         this.daemon = daemon;
     }
 
-    static DemoDaemon start(DemoShell shell) throws IOException {
+    static DemoDaemon start(DemoShell shell, ListenAddress listen) throws IOException {
         var terminal = shell.terminal();
         // The demo prints its own summary instead of the daemon's log.
         System.setProperty("org.slf4j.simpleLogger.log.dev.quorate", "error");
@@ -39,12 +39,7 @@ final class DemoDaemon implements AutoCloseable {
                         binaries,
                         Jobs.of(app, binaries, AgeIdentities.NONE).forDaemon(),
                         metrics,
-                        HttpListener.of(
-                                app,
-                                metrics,
-                                AgeIdentities.NONE,
-                                new ListenAddress.Off(),
-                                Optional.empty()),
+                        HttpListener.of(app, metrics, AgeIdentities.NONE, listen, Optional.empty()),
                         app.clock());
         shell.command("quorate daemon run &");
         Thread.ofPlatform().name("demo-daemon").daemon().start(() -> run(daemon, terminal));

@@ -198,6 +198,13 @@ final class DemoShell implements AutoCloseable {
         }
     }
 
+    /// Waits until the user presses Ctrl-C.
+    void awaitInterrupt() {
+        while (!Thread.interrupted()) {
+            LockSupport.park();
+        }
+    }
+
     /// Destroys the clusters and deletes the state directory, unless `--keep` was given.
     @Override
     public void close() throws IOException {

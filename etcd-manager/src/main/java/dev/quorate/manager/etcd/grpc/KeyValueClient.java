@@ -11,6 +11,7 @@ import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.op.Cmp;
 import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.DeleteOption;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
@@ -111,6 +112,14 @@ public final class KeyValueClient implements AutoCloseable {
     /// @return whether the key existed
     public boolean delete(String key) throws EtcdException, InterruptedException {
         return await("delete " + key, () -> keys.delete(bytes(key))).getDeleted() > 0;
+    }
+
+    /// Deletes all keys with a prefix, and returns the revision afterward.
+    public long deletePrefix(String prefix) throws EtcdException, InterruptedException {
+        var option = DeleteOption.builder().isPrefix(true).build();
+        return await("delete " + prefix, () -> keys.delete(bytes(prefix), option))
+                .getHeader()
+                .getRevision();
     }
 
     /// Counts the keys with a prefix. An empty prefix counts all keys.

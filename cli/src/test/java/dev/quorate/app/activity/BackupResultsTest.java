@@ -1,0 +1,151 @@
+package dev.quorate.app.activity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.activity.RecoveryTimeline.Coverage;
+import dev.quorate.app.activity.RecoveryTimeline.Snapshot;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.schedule.JobRun;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.manager.json.RecordLog;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.Optional;
+
+/// Tests the cached listing of a repository and the daily results that are derived from it.
+class BackupResultsTest {
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
+    private static final SigningKey OURS = SigningKey.create();
+
+    private static Instant day(int day) {
+        return Instant.parse("2026-03-01T12:00:00Z").plus(Duration.ofDays(day));
+    }
+
+    private static Backup backup(int day, long compacted, long revision, SigningKey signer) {
+        var digest = new ContentDigest("0".repeat(64), 100);
+        var manifest =
+                new Manifest(
+                        "dev",
+                        "uid",
+                        LINEAGE,
+                        LINEAGE.clusterId(),
+                        "3.6.16",
+                        "3.6.0",
+                        new Manifest.Source("dev-1", new MemberId(1), revision),
+                        revision,
+                        compacted,
+                        1,
+                        42,
+                        digest,
+                        digest,
+                        Optional.empty(),
+                        new Manifest.Auth(false, 1),
+                        "test",
+                        day(day),
+                        day(day),
+                        List.of());
+        return new Backup(
+                manifest,
+                new SignatureStatus.Signed(signer.verifyingKey()),
+                Optional.empty(),
+                false);
+    }
+
+    private static StoreListing listing(List<Gap> gaps, Backup... backups) {
+        return StoreListing.of(
+                new Catalog("dev", List.of(backups), List.of(), List.of()),
+                new LogCatalog("dev", List.of(), gaps, List.of()),
+                OURS.verifyingKey(),
+                day(9));
+    }
+
+    @Test
+    void placesGapBetweenRestorableRangesAndOmitsUntrustedBackups() {
+        var listing =
+                listing(
+                        List.of(new Gap(LINEAGE, 21, 49, "compacted", day(3))),
+                        backup(0, -1, 10, OURS),
+                        backup(1, 5, 20, OURS),
+                        backup(2, -1, 30, SigningKey.create()),
+                        backup(3, 50, 60, OURS));
+
+        assertThat(listing.snapshots())
+                .extracting(Snapshot::revision)
+                .containsExactly(10L, 20L, 60L);
+        assertThat(listing.coverage())
+                .containsExactly(
+                        new Coverage(LINEAGE.text(), day(0), day(1), 1, 20),
+                        new Coverage(LINEAGE.text(), day(3), day(3), 50, 60));
+        assertThat(listing.gaps())
+                .containsExactly(
+                        new RecoveryTimeline.Gap(
+                                LINEAGE.text(),
+                                day(1),
+                                day(3),
+                                21,
+                                49,
+                                List.of("compacted"),
+                                false));
+    }
+
+    @Test
+    void keepsDailyResultsAfterPruningAndLogRotation(@TempDir Path root) throws IOException {
+        var state = StateDirectory.open(root).clusterDirectory("dev");
+        var runs =
+                new RecordLog<>(
+                        Files.createDirectories(state.directory().resolve("records"))
+                                .resolve("runs.jsonl"),
+                        JobRun.class);
+        runs.append(run("snapshot", 0, JobRun.SUCCEEDED));
+        runs.append(run("snapshot", 0, JobRun.FAILED));
+        runs.append(run("drill", 1, JobRun.FAILED));
+        listing(List.of(), backup(0, -1, 10, OURS), backup(2, -1, 20, OURS)).write(state);
+        BackupResults.update(state, day(2));
+
+        Files.delete(runs.path());
+        listing(List.of()).write(state);
+        BackupResults.update(state, day(2));
+
+        assertThat(BackupResults.read(state).daysUntil(day(2)))
+                .hasSize(30)
+                .endsWith(
+                        new BackupDay(LocalDate.of(2026, 3, 1), 1, 0, 1),
+                        new BackupDay(LocalDate.of(2026, 3, 2), 0, 0, 0),
+                        new BackupDay(LocalDate.of(2026, 3, 3), 1, 0, 0));
+
+        BackupResults.update(state, day(40));
+        assertThat(BackupResults.read(state).days()).isEmpty();
+    }
+
+    private static JobRun run(String kind, int day, String result) {
+        return new JobRun(
+                JobRun.FORMAT,
+                kind,
+                day(day),
+                "scheduled",
+                day(day),
+                day(day),
+                result,
+                "",
+                "",
+                "test");
+    }
+}
