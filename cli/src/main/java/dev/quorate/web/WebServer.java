@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /// The daemon's only HTTP server. It answers GET and HEAD requests.
 public final class WebServer implements AutoCloseable {
-    static final int MAX_CONNECTIONS = 64;
+    static final int MAX_CONNECTIONS = 128;
 
     private static final Logger LOG = LoggerFactory.getLogger(WebServer.class);
     private static final Map<String, String> HEADERS =
@@ -80,7 +80,7 @@ public final class WebServer implements AutoCloseable {
                                 : new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         0);
         server.setExecutor(threads);
-        server.start();
+        server.createContext("/", this::handle);
         try {
             relay =
                     certificate.isEmpty()
@@ -88,10 +88,12 @@ public final class WebServer implements AutoCloseable {
                             : Optional.of(
                                     new TlsRelay(address, server.getAddress(), certificate.get()));
         } catch (IOException taken) {
+            // The JDK closes the selector only if the server has run.
+            server.start();
             server.stop(0);
             throw taken;
         }
-        server.createContext("/", this::handle);
+        server.start();
     }
 
     public InetSocketAddress address() {

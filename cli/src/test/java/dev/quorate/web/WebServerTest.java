@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -290,6 +291,20 @@ class WebServerTest {
         }
 
         assertThat(get("/metrics", LOCAL).status()).isEqualTo(200);
+    }
+
+    @Test
+    void reportsATlsPortThatIsInUse() throws IOException {
+        var pair = serveTls();
+        var certificate = ServerCertificate.read(pair.certificateFile(), pair.keyFile());
+        var routes =
+                new WebServer.Routes(
+                        Map.of(),
+                        new AccessControl(credentials, Optional.of(certificate)),
+                        _ -> Response.text(200, ""));
+
+        assertThatThrownBy(() -> new WebServer(server.address(), routes))
+                .isInstanceOf(BindException.class);
     }
 
     @Test

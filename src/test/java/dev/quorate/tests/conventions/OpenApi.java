@@ -76,7 +76,7 @@ final class OpenApi {
                     new Path(
                             CLUSTER + "/schedules",
                             "schedules",
-                            "The result of `quorate schedule list`",
+                            "The result of `quorate backup schedule list`",
                             ScheduleService.Listing.class),
                     new Path(
                             CLUSTER + "/activity",

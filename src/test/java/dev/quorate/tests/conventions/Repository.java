@@ -23,7 +23,7 @@ final class Repository {
                     "restore",
                     "\\.restore",
                     "cli",
-                    "\\.(app|daemon|cli)");
+                    "\\.(app|web|daemon|cli)");
 
     private static final String TESTS = "src/test";
 

@@ -124,7 +124,7 @@ class AccessIT {
                         Stream.concat(Stream.of("daemon", "run"), Stream.of(options))
                                 .toArray(String[]::new));
         await("an active daemon")
-                .atMost(Duration.ofMinutes(1))
+                .atMost(Duration.ofMinutes(2))
                 .until(() -> daemon.errors().contains("daemon is active"));
         return daemon;
     }

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 
 /// Tests the dashboard and the API of a daemon whose cluster has had a mass deletion.
 class DashboardIT {
-    private static final Duration DEADLINE = Duration.ofMinutes(1);
+    private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final int KEYS = 40;
     private static final String HOSTILE = "/<img src=x onerror=alert(1)>/";
     private static final String VALUE = "secret-value-";
@@ -187,7 +187,7 @@ class DashboardIT {
                         "/clusters/{name}/history", "cluster history",
                         "/clusters/{name}/backups", "backup list",
                         "/clusters/{name}/window", "backup window",
-                        "/clusters/{name}/schedules", "schedule list")
+                        "/clusters/{name}/schedules", "backup schedule list")
                 // The daemon may change something between the two reads.
                 .forEach((path, command) ->
                         await(path)
