@@ -82,7 +82,9 @@ class MonitoringFilesIT {
         }
         queries.addAll(matches("\\b((?:etcd|grpc_server)_\\w+)", rules("etcd")));
         try (var stack = new MonitoringStack(directory)) {
-            var spec = quorate.create("prod", 3, "3.6.16").directory().resolve("cluster.yaml");
+            var cluster = quorate.create("prod", 3, "3.6.16");
+            var endpoint = cluster.endpoints().getFirst();
+            var spec = cluster.directory().resolve("cluster.yaml");
             Files.writeString(spec, Files.readString(spec) + "  objectives: {rpo: 1m}\n");
             quorate.succeed("backup", "now", "-c", "prod");
             quorate.succeed("dr", "drill", "-c", "prod");
@@ -93,7 +95,7 @@ class MonitoringFilesIT {
             stack.startPrometheus(quorate, address);
 
             for (var query : queries) {
-                quorate.succeed("etcdctl", "-c", "prod", "--", "put", "key", "value");
+                cluster.etcdctl(endpoint, "put", "key", "value");
                 await(query)
                         .atMost(Receiver.DEADLINE)
                         .pollDelay(Duration.ZERO)

@@ -35,10 +35,11 @@ final class NotifyBench {
             Files.writeString(
                     quorate.home().resolve("daemon.yaml"),
                     "notifications: [{webhook: {url: '%s'}}]".formatted(receiver.url("/hook")));
-            // Otherwise the daemon would restart killed members before the condition begins.
-            quorate.succeed("cluster", "pause", "prod", "--reason", "benchmark", "--yes");
-            fixture.startDaemon();
-            receiver.await("/hook", "QuorateRepairPaused", "firing");
+            if (signal.equals("KILL")) {
+                // Otherwise the daemon would restart the members before the condition begins.
+                quorate.succeed("cluster", "pause", "prod", "--reason", "benchmark", "--yes");
+            }
+            fixture.awaitActiveDaemon(fixture.startDaemon().pid());
             for (var host : List.of("local-1", "local-2")) {
                 DaemonTestCluster.signal(fixture.cluster().process(host).pid(), signal);
             }
