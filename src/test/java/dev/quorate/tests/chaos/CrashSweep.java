@@ -9,6 +9,7 @@ import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.chaos.CrashingClock.SimulatedCrash;
+import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -103,13 +104,17 @@ final class CrashSweep {
 
     /// Runs a command, retrying only the failures that a busy machine can cause.
     private static void succeed(InProcessCli cli, String... command) {
+        retry(cli, command).expect(0);
+    }
+
+    private static CommandRun retry(InProcessCli cli, String... command) {
         var until = System.nanoTime() + DEADLINE.toNanos();
         var last = cli.run(command);
         while (TRANSIENT_EXIT_CODES.contains(last.exitCode()) && System.nanoTime() < until) {
             LockSupport.parkNanos(RETRY_INTERVAL.toNanos());
             last = cli.run(command);
         }
-        last.expect(0);
+        return last;
     }
 
     /// Crashes an operation at a point, repeats it and checks the result.
@@ -307,13 +312,15 @@ final class CrashSweep {
     }
 
     private boolean crashes(BooleanSupplier moment, String... command) {
-        try {
-            var mortal = new CrashingClock(InstantSource.system(), moment);
-            succeed(new InProcessCli(quorate.home(), mortal), command);
-            return false;
-        } catch (SimulatedCrash _) {
-            return true;
+        var mortal = new CrashingClock(InstantSource.system(), moment);
+        // The command line reports an Error like any other failure.
+        var last = retry(new InProcessCli(quorate.home(), mortal), command);
+        if (mortal.hasCrashed()) {
+            assertThat(last.expect(1).err()).contains(SimulatedCrash.class.getSimpleName());
+        } else {
+            last.expect(0);
         }
+        return mortal.hasCrashed();
     }
 
     private long journal(String name) {

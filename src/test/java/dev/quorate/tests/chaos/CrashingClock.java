@@ -29,6 +29,10 @@ final class CrashingClock implements InstantSource {
         this.shouldCrash = shouldCrash;
     }
 
+    boolean hasCrashed() {
+        return crashed;
+    }
+
     @Override
     public Instant instant() {
         if (Thread.currentThread().equals(owner)) {
