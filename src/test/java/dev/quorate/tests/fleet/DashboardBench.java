@@ -32,6 +32,7 @@ final class DashboardBench {
     private static final Duration HISTORY = Duration.ofDays(14);
     private static final String CLUSTER = "fleet-000";
     private static final String LINEAGE = "00000000000000c1-aa";
+    private static final Duration WARM_UP = Duration.ofSeconds(60);
     private static final int RUNS = 15;
     private static final long GOAL_MILLIS = 300;
 
@@ -61,6 +62,8 @@ final class DashboardBench {
                                                                 .directory()
                                                                 .resolve(
                                                                         "activity/results.json"))));
+                // Right after its start, the daemon is busy with TLS handshakes and compilation.
+                FleetBench.sleep(WARM_UP);
                 var token = new InProcessCli(home).succeed("ui", "--token").out().strip();
                 var range = "?from=%s&to=%s".formatted(now.minus(HISTORY), now);
                 System.out.printf(

@@ -184,7 +184,7 @@ final class FleetBench {
         }
     }
 
-    private static void sleep(Duration duration) {
+    static void sleep(Duration duration) {
         var end = System.nanoTime() + duration.toNanos();
         while (System.nanoTime() < end) {
             LockSupport.parkNanos(end - System.nanoTime());

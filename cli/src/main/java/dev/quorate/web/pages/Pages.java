@@ -31,13 +31,19 @@ import java.util.stream.Stream;
 
 /// Serves the dashboard. Pages read only local files. A restore plan reads the backup store, so the
 /// browser loads it separately and only once.
-public record Pages(LiveStatus live, ActivityService activity) implements Handler {
+public record Pages(
+        LiveStatus live, ActivityService activity, SlowResultCache<List<OverviewRow>> overviewRows)
+        implements Handler {
     private static final TemplateEngine TEMPLATES =
             TemplateEngine.createPrecompiled(
                     null,
                     ContentType.Html,
                     Pages.class.getClassLoader(),
                     Pages.class.getPackageName());
+
+    public Pages(LiveStatus live, ActivityService activity) {
+        this(live, activity, new SlowResultCache<>(live.app().clock()));
+    }
 
     @Override
     public Response handle(Request request) throws IOException, InterruptedException {
@@ -64,12 +70,18 @@ public record Pages(LiveStatus live, ActivityService activity) implements Handle
         }
     }
 
-    private Response overview() throws IOException, InterruptedException {
+    private List<OverviewRow> readOverviewRows() throws IOException, InterruptedException {
         var rows = new ArrayList<OverviewRow>();
         for (var entry : live.all()) {
             rows.add(OverviewRow.of(entry, backupDays(entry.name()), now()));
         }
         rows.sort(OverviewRow.PROBLEMS_FIRST);
+        return rows;
+    }
+
+    private Response overview() throws IOException, InterruptedException {
+        // Each row takes milliseconds to read. Reused rows still show the true age of their probes.
+        var rows = overviewRows.get(this::readOverviewRows);
         var oldest =
                 rows.stream()
                         .flatMap(row -> row.entry().probedAt().stream())
