@@ -1,8 +1,10 @@
 @param Chart chart
 @param java.util.List<Lane> lanes
+@param java.time.Instant time
 @param String cursor = ""
 @param String selection = ""
 !{var ticks = chart.ticks();}
+!{var now = chart.position(time).orElse("");}
 <div>
   @for(var lane : lanes)
     !{var top = lane.scale().isEmpty() ? 4 : 28;}
@@ -28,6 +30,10 @@
         @for(var point : lane.points())
           <a href="${point.url()}" tabindex="-1" class="${point.mark().color}"><title>${point.tooltip()}</title><circle class="hit" cx="${point.x()}" cy="8" r="9"/><use href="#${point.mark().shape}" x="${point.x()}" y="8"/></a>
         @endfor
+        @if(!now.isEmpty())
+          <line class="now" x1="${now}" x2="${now}" y1="-4" y2="${lane.height() + 4}"/>
+          @if(lane == lanes.getFirst())<text x="${now}" y="-6" text-anchor="end">now</text>@endif
+        @endif
         @if(!cursor.isEmpty())
           <line class="cursor" x1="${cursor}" x2="${cursor}" y1="-4" y2="${lane.height() + 4}"/>
         @endif

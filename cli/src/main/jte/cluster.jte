@@ -67,7 +67,7 @@
   @endif
   <section>
     @template.ranges("Activity", chart.range(), chart.range().links(frame.now(), Optional.empty(), ""))
-    @template.chart(chart = chart, lanes = List.of(chart.database(), chart.puts(), chart.deletes()))
+    @template.chart(chart = chart, lanes = List.of(chart.database(), chart.puts(), chart.deletes()), time = frame.now())
     <div class="legend">
       @template.legend(Mark.SOLID, "size in use")
       @template.legend(Mark.PALE, "free pages, or writes that were archived late")

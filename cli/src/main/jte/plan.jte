@@ -2,10 +2,15 @@
 @param dev.quorate.app.activity.RecoveryPlan plan
 @param java.time.Instant now
 @for(var burst : plan.deletions())
-  <p><strong>${Text.number(burst.keys())} ${burst.keys() == 1 ? "key" : "keys"} deleted</strong> under <code>${burst.prefix().isEmpty() ? "any prefix" : Text.printable(burst.prefix())}</code> <small>${burst.timed() ? TimeRange.second(burst.from()) : "by " + TimeRange.second(burst.until())}, ${dev.quorate.app.backup.Revisions.text(burst.firstRevision(), burst.lastRevision())}</small></p>
+  !{var largest = burst == plan.deletions().getFirst();}
+  <p class="${largest ? null : "muted"}">
+    ${largest ? "" : "Not part of this plan:"}
+    <strong>${Text.number(burst.keys())} ${burst.keys() == 1 ? "key" : "keys"} deleted</strong> under <code>${burst.prefix().isEmpty() ? "any prefix" : Text.printable(burst.prefix())}</code>
+    <small>${burst.timed() ? "from " + TimeRange.second(burst.from()) : "by " + TimeRange.second(burst.until())}, ${dev.quorate.app.backup.Revisions.text(burst.firstRevision(), burst.lastRevision())}</small>
+  </p>
 @endfor
 @if(plan.problem().isPresent())
-  <p class="notice bad"><strong>This point cannot be restored:</strong> ${Text.printable(plan.problem().get())}</p>
+  <p class="notice bad"><strong>No plan:</strong> ${Text.printable(plan.problem().get())}</p>
 @endif
 @if(plan.point().isPresent())
   @template.facts(Fact.plan(plan.point().get()))

@@ -23,7 +23,7 @@
   @endif
   <section id="timeline">
     @template.ranges("Timeline", chart.range(), chart.range().links(frame.now(), at, selection))
-    @template.chart(chart, chart.recovery(timeline), at.flatMap(chart::position).orElse(""), selection)
+    @template.chart(chart, chart.recovery(timeline), frame.now(), at.flatMap(chart::position).orElse(""), selection)
     <div class="legend">
       @template.legend(Mark.COVERED, "restorable")
       @template.legend(Mark.PALE, "archived late")

@@ -328,8 +328,9 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
     }
 
     private Box box(Bucket bucket, double level, String style) {
-        // Neighbors overlap slightly, because rounding would leave lines between them.
-        var width = percent(1.0 / series.buckets().size() + 0.00005);
+        // Wide bars are separated. Narrow bars overlap, because rounding would leave stray lines.
+        var count = series.buckets().size();
+        var width = percent((count <= 32 && !style.equals("unknown") ? 0.96 : 1.01) / count);
         return new Box(x(bucket.start()), width, level, style, "");
     }
 

@@ -2,8 +2,8 @@
 const OFFLINE_AFTER_MS = 20_000;
 let refreshedAt = Date.now();
 let problem = '';
-let focused = -1;
-const controls = () => [...document.querySelectorAll('#page a, #page button')];
+let refocus = () => {};
+const controls = text => [...document.querySelectorAll('#page a, #page button')].filter(each => each.textContent === text);
 const age = ms => ms < 120_000 ? `${Math.floor(ms / 1000)}s` : `${Math.floor(ms / 60_000)}m`;
 
 function showAge() {
@@ -25,11 +25,12 @@ document.addEventListener('htmx:beforeSwap', ({detail}) => {
   // A swap would clear the text that the operator is selecting.
   detail.shouldSwap = getSelection().isCollapsed;
   if (detail.shouldSwap) refreshedAt = Date.now();
-  focused = controls().indexOf(document.activeElement);
+  const text = document.activeElement.textContent;
+  const index = controls(text).indexOf(document.activeElement);
+  refocus = () => controls(text)[index]?.focus({preventScroll: true});
 });
-document.addEventListener('htmx:afterSwap', () => {
-  controls()[focused]?.focus({preventScroll: true});
-  focused = -1;
+document.addEventListener('htmx:afterSwap', ({target}) => {
+  if (target.id === 'page') refocus();
   showAge();
 });
 for (const failure of ['htmx:responseError', 'htmx:sendError', 'htmx:timeout']) {
