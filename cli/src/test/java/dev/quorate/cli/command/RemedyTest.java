@@ -289,7 +289,7 @@ class RemedyTest {
 
     /// Removing the member first would leave only two of three members.
     @Test
-    void movingAMemberSuggestsANewHostInsteadOfRemove() throws IOException {
+    void movingAMemberSuggestsAnotherHostInsteadOfRemove() throws IOException {
         var file = directory.resolve("changed.yaml");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             // Validating flags would require the etcd binary.

@@ -22,7 +22,7 @@ import java.util.Optional;
 final class Scrape {
     private Scrape() {}
 
-    /// Starts a server on which nobody is logged in.
+    /// Starts a server without any login.
     static WebServer serve(Metrics metrics, Path root) throws IOException {
         var access =
                 new AccessControl(new Credentials(root, InstantSource.system()), Optional.empty());

@@ -3,7 +3,7 @@ package dev.quorate.manager.spec;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// How to log in to a host. OpenSSH's configuration supplies every value that is empty.
+/// The SSH settings of a host. OpenSSH's configuration supplies every value that is empty.
 ///
 /// @param host an IP address, a DNS name or an alias from `~/.ssh/config`; never starts with a
 ///   hyphen
