@@ -57,12 +57,21 @@ groups:
           summary: "Automatic repair of {{ $labels.cluster }} is blocked: {{ $labels.reason }}."
           description: "Run: quorate daemon status"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-refuses-to-repair"
-      - alert: QuorateProbeStale
-        expr: time() - quorate_cluster_probe_timestamp_seconds > 60
-        labels: {severity: warning}
+      - alert: QuorateNotMonitored
+        expr: quorate_cluster_condition{type="NotMonitored"} == 1
+        labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.cluster }} has not been probed for a minute. Check the daemon log."
+          description: "Run: quorate daemon status"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+      - alert: QuorateNotificationsFailing
+        expr: quorate_notifications_queued > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Notifications to {{ $labels.channel }} have been queued for 15 minutes."
+          description: "Run: quorate daemon notify-test"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#notifications-do-not-arrive"
       - alert: QuorateMemberLagging
         expr: quorate_member_raft_lag_entries > 5000
         for: 5m

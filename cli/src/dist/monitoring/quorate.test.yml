@@ -104,19 +104,35 @@ tests:
               summary: "Automatic repair of bad is blocked: PAUSED."
               description: "Run: quorate daemon status"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-refuses-to-repair"
-  - name: QuorateProbeStale
+  - name: QuorateNotMonitored
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_probe_timestamp_seconds{cluster="bad"}', values: 0+0x20}
-      - {series: 'quorate_cluster_probe_timestamp_seconds{cluster="good"}', values: 0+60x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", type="NotMonitored", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", type="NotMonitored", severity="critical"}', values: 0+0x20}
     alert_rule_test:
-      - eval_time: 2m
-        alertname: QuorateProbeStale
+      - eval_time: 1m
+        alertname: QuorateNotMonitored
         exp_alerts:
-          - exp_labels: {cluster: bad, severity: warning}
+          - exp_labels: {cluster: bad, type: NotMonitored, severity: critical}
             exp_annotations:
               summary: "Cluster bad has not been probed for a minute. Check the daemon log."
+              description: "Run: quorate daemon status"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+  - name: QuorateNotificationsFailing
+    interval: 1m
+    input_series:
+      - {series: 'quorate_notifications_queued{channel="bad"}', values: 1x20}
+      - {series: 'quorate_notifications_queued{channel="good"}', values: 3x5 0+0x15}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: QuorateNotificationsFailing, exp_alerts: []}
+      - eval_time: 15m
+        alertname: QuorateNotificationsFailing
+        exp_alerts:
+          - exp_labels: {channel: bad, severity: warning}
+            exp_annotations:
+              summary: "Notifications to bad have been queued for 15 minutes."
+              description: "Run: quorate daemon notify-test"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#notifications-do-not-arrive"
   - name: QuorateMemberLagging
     interval: 1m
     input_series:

@@ -70,6 +70,8 @@ public final class Main {
     public static CommandLine commandLine(Environment environment, String... arguments) {
         var failures = new ErrorHandler();
         return Commands.treeFor(environment, arguments)
+                // A key may begin with @.
+                .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setHelpSectionKeys(List.of("page"))
                 .setHelpSectionMap(Map.of("page", help -> new HelpPage(help.commandSpec()).text()))

@@ -7,6 +7,7 @@ import dev.quorate.app.automation.ArchivingService;
 import dev.quorate.app.automation.ArchivingService.Session;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.backup.archiver.ChangeListener;
+import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
@@ -48,6 +49,10 @@ final class ArchiveLoop implements Runnable {
     private long heartbeatNanos = System.nanoTime() - IDLE_HEARTBEAT_INTERVAL.toNanos();
     private Optional<ArchiverStatus> lastHeartbeat = Optional.empty();
     private String lastProblem = "";
+    private InheritedProblem inherited = new InheritedProblem("", 0);
+
+    /// Whether archiving was suspended, as for a restore, which makes its last problem obsolete.
+    private boolean suspended;
 
     ArchiveLoop(AutomationService automation, FileClusterState state, ChangeListener listener) {
         this.listener = listener;
@@ -88,6 +93,7 @@ final class ArchiveLoop implements Runnable {
                 archive(cluster, flush.get(), stamp);
             } else {
                 archiving.uploadBacklog(cluster);
+                suspended = true;
                 if (cluster.record().state() == State.DESTROYED) {
                     stop();
                 }
@@ -106,7 +112,12 @@ final class ArchiveLoop implements Runnable {
 
     private void archive(Cluster cluster, FlushSettings flush, List<FileStamp> stamp)
             throws IOException, InterruptedException {
+        var previous = ArchiverHeartbeat.read(state).filter(_ -> !suspended);
+        suspended = false;
         try (var session = archiving.open(cluster, flush, listener)) {
+            inherited =
+                    new InheritedProblem(
+                            previous.map(ArchiverHeartbeat::problem).orElse(""), System.nanoTime());
             running.set(session);
             var failure = new AtomicReference<@Nullable Exception>();
             var thread =
@@ -150,13 +161,14 @@ final class ArchiveLoop implements Runnable {
         var gapsScanned = -1;
         while (thread.isAlive() && !automation.watch().stopping() && stamp.equals(state.stamp())) {
             var status = session.status();
-            if (status.state() == ArchiverStatus.State.STREAMING) {
+            if (inherited.observe(status, System.nanoTime())) {
                 retry.reset();
                 lastProblem = "";
-                if (status.gaps().size() > gapsScanned) {
-                    gapsScanned = status.gaps().size();
-                    archiving.scanRepository(cluster);
-                }
+            }
+            if (status.state() == ArchiverStatus.State.STREAMING
+                    && status.gaps().size() > gapsScanned) {
+                gapsScanned = status.gaps().size();
+                archiving.scanRepository(cluster);
             }
             if (System.nanoTime() - heartbeatNanos >= HEARTBEAT_INTERVAL.toNanos()) {
                 heartbeat(status);
@@ -173,7 +185,7 @@ final class ArchiveLoop implements Runnable {
                 || now - heartbeatNanos >= IDLE_HEARTBEAT_INTERVAL.toNanos()) {
             lastHeartbeat = Optional.of(status);
             heartbeatNanos = now;
-            archiving.writeHeartbeat(status);
+            archiving.writeHeartbeat(status, inherited.problem(status));
         }
     }
 

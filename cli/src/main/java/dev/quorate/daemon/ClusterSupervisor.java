@@ -107,6 +107,7 @@ final class ClusterSupervisor implements AutoCloseable {
         Thread.ofPlatform().daemon().name("member-logs").start(logs);
         metrics.archives(backups::archiver);
         this.notifier = new Notifier(config, directory.root(), clock);
+        metrics.notifications(notifier::queueLengths);
         this.heartbeats =
                 new PeriodicTask(
                         HEARTBEAT_POLL_INTERVAL,
@@ -251,7 +252,7 @@ final class ClusterSupervisor implements AutoCloseable {
     }
 
     private void check(String name, ClusterCollector collector, ConditionMonitor monitor) {
-        var found = collector.conditions();
+        var found = collector.conditions(monitor.active());
         if (found.isPresent() && !closed) {
             notifier.update(name, monitor.check(found.get(), automation.clock().instant()));
             heartbeat.checked(name, collector.backupProblem(found.get()));

@@ -51,6 +51,10 @@ final class ConditionMonitor {
         return active;
     }
 
+    synchronized List<Condition> active() {
+        return active;
+    }
+
     /// Like [#check], but does not write to the state directory.
     synchronized void report(List<Condition> found, Instant now) {
         active.stream()

@@ -1,7 +1,6 @@
 package dev.quorate.daemon;
 
 import dev.quorate.app.notify.Alert;
-import dev.quorate.app.notify.Channel;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.Outbox;
 import dev.quorate.app.status.Condition;
@@ -14,7 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /// Sends conditions to the channels while this daemon is active. Each channel has its own thread,
 /// so a receiver that is down delays nothing else.
@@ -55,6 +56,16 @@ final class Notifier implements AutoCloseable {
         outboxes.forEach(outbox -> outbox.update(name -> !clusters.contains(name), List.of(), now));
     }
 
+    /// Returns the number of queued notifications by channel name, which need not be unique.
+    Map<String, Integer> queueLengths() {
+        return outboxes.stream()
+                .collect(
+                        Collectors.toMap(
+                                each -> each.channel().name(),
+                                each -> each.pending().size(),
+                                Integer::sum));
+    }
+
     private void send(Outbox outbox) {
         var channel = outbox.channel();
         var retry = new RetryDelay();
@@ -63,11 +74,7 @@ final class Notifier implements AutoCloseable {
             while (!closed) {
                 try {
                     outbox.deliver(clock);
-                    if (channel instanceof Channel.Alertmanager) {
-                        for (var alert : outbox.firing()) {
-                            channel.send(alert, clock.instant());
-                        }
-                    }
+
                     if (failing) {
                         LOG.info("notifications to {} work again", channel.name());
                     }

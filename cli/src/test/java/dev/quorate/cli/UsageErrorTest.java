@@ -266,4 +266,14 @@ class UsageErrorTest {
         return JsonFormat.mapper()
                 .readValue(text, new TypeReference<LinkedHashMap<String, Object>>() {});
     }
+
+    @Test
+    void argumentThatBeginsWithAnAtSignIsNotAFile() throws IOException {
+        var file = Files.writeString(directory.resolve("words"), "--help");
+
+        var result = shell.run("cluster", "list", "@" + file);
+
+        assertThat(result.exit()).isEqualTo(2);
+        assertThat(result.err()).contains("@" + file);
+    }
 }

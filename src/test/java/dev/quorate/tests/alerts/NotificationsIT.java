@@ -24,10 +24,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 
 /// Tests the daemon's notifications and heartbeat, and `daemon notify-test`.
 class NotificationsIT {
@@ -153,6 +156,60 @@ class NotificationsIT {
         Files.writeString(spec, plain + "  objectives: {rpo: 10s}\n");
         receiver.await("/hook", "QuorateRpoMissed", "firing");
         assertNoHeartbeat();
+    }
+
+    @Test
+    @Tag("full")
+    void permanentArchiveFailureSurvivesRetriesAndARestart() throws Exception {
+        var record =
+                quorate.create("prod", 1, "3.6.16").directory().resolve("records/archiver.json");
+        quorate.create("other", 1, "3.6.16");
+        quorate.succeed("backup", "now", "-c", "other");
+        var store = quorate.home().resolve("store");
+        Files.move(store.resolve("other"), store.resolve("prod"));
+        Callable<Boolean> failing =
+                () -> !new JsonMapper().readTree(record).path("problem").asString().isEmpty();
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        await().atMost(DEADLINE).ignoreExceptions().until(failing);
+
+        daemon.kill();
+        quorate.start("daemon", "run", "--listen", "off");
+
+        await().pollInterval(Duration.ofMillis(20))
+                .during(Duration.ofSeconds(15))
+                .atMost(DEADLINE)
+                .failFast(() -> !failing.call())
+                .until(failing);
+    }
+
+    @Test
+    @Tag("full")
+    void reportsThatAClusterWithAnInvalidSpecIsNotMonitored() throws Exception {
+        var spec = quorate.create("prod", 1, "3.6.16").directory().resolve("cluster.yaml");
+        var valid = Files.readString(spec);
+        configure(
+                "notifications: [{webhook: {url: '%s'}}, {command: [/bin/false]}]",
+                receiver.url("/hook"));
+        Files.writeString(spec, valid + "  objectivs: {}\n");
+        var address = "127.0.0.1:" + Ports.free();
+        quorate.start("daemon", "run", "--listen", address);
+
+        await().atMost(DEADLINE.plusMinutes(1)).until(() -> !receiver.calls("/hook").isEmpty());
+
+        assertThat(
+                        receiver.await("/hook", "QuorateNotMonitored", "firing")
+                                .at("/annotations/summary")
+                                .asString())
+                .contains("objectivs");
+        try (var metrics = URI.create("http://" + address + "/metrics").toURL().openStream()) {
+            assertThat(new String(metrics.readAllBytes(), StandardCharsets.UTF_8))
+                    .contains(
+                            "type=\"NotMonitored\"} 1.0",
+                            "quorate_notifications_queued{channel=\"command /bin/false\"} 1.0");
+        }
+        Files.writeString(spec, valid);
+        await().atMost(DEADLINE.plusMinutes(1))
+                .until(() -> receiver.alerts("/hook", "QuorateNotMonitored").size() == 2);
     }
 
     private void awaitHeartbeat() {

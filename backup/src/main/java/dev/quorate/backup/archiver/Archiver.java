@@ -52,6 +52,9 @@ public final class Archiver {
 
     private static final Duration DRAIN_MAX = Duration.ofSeconds(20);
 
+    /// Waiting for a running backup is a problem only if it takes this long.
+    static final Duration LOCK_WAIT_MAX = Duration.ofMinutes(30);
+
     /// The number of times that watches may skip a revision before the loss is treated as
     /// permanent.
     static final int SKIPS_MAX = 6;
@@ -413,6 +416,7 @@ public final class Archiver {
     /// @return empty if the archiver was stopped first
     private <T> Optional<T> retry(Attempt<T> attempt) throws InterruptedException {
         var pause = setup.settings().retryDelay();
+        var overdue = setup.clock().instant().plus(LOCK_WAIT_MAX);
         while (!stopping()) {
             progress.throwFailure();
             try {
@@ -421,7 +425,10 @@ public final class Archiver {
                 if (refused.failure() == Failure.REFUSED && FATAL_ERRORS.contains(refused.code())) {
                     throw refused;
                 }
-                progress.problem(String.valueOf(refused.getMessage()));
+                if (refused.code() != ErrorCode.CLUSTER_BUSY
+                        || setup.clock().instant().isAfter(overdue)) {
+                    progress.problem(String.valueOf(refused.getMessage()));
+                }
             } catch (IOException trouble) {
                 progress.problem(String.valueOf(trouble.getMessage()));
             }

@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.archiver.WatchOutcome.Compacted;
@@ -305,9 +306,13 @@ final class ResumePointResolver {
             try {
                 takePendingSnapshot(due.get());
             } catch (IOException | OperatorException failed) {
-                progress.baseFailed(
-                        due.get().start(),
-                        "the archive has no base snapshot yet: " + failed.getMessage());
+                // The backup that holds the lock may become the base snapshot.
+                if (!(failed instanceof OperatorException e
+                        && e.code() == ErrorCode.CLUSTER_BUSY)) {
+                    progress.baseFailed(
+                            due.get().start(),
+                            "the archive has no base snapshot yet: " + failed.getMessage());
+                }
                 throw failed;
             }
         }

@@ -45,7 +45,8 @@ public record ArchiverHeartbeat(
     private static final Set<String> NOT_WATCHING =
             Set.of(ArchiverStatus.State.STARTING.text(), ArchiverStatus.State.SNAPSHOTTING.text());
 
-    public static void write(FileClusterState clusterState, ArchiverStatus status, Instant now)
+    public static void write(
+            FileClusterState clusterState, ArchiverStatus status, String problem, Instant now)
             throws IOException {
         write(
                 clusterState,
@@ -63,7 +64,7 @@ public record ArchiverHeartbeat(
                         status.spooledSegments(),
                         status.spooledBytes(),
                         status.usersChanged(),
-                        status.problem().orElse("")));
+                        problem));
     }
 
     /// Records that the archiver could not start, preserving the last known progress.

@@ -1,8 +1,12 @@
 package dev.quorate.backup.archiver;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.encryption.AgeRecipients;
@@ -36,7 +40,6 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,6 +58,8 @@ class ArchiveInterruptionTest {
     private final ArrayDeque<WatchStream> watches = new ArrayDeque<>();
     private final ArrayDeque<Base> bases = new ArrayDeque<>();
     private WatchSources sources = () -> List.of(MEMBER);
+    private BaseSnapshots snapshots = _ -> bases.remove();
+    private Duration skipped = Duration.ZERO;
     private long revision;
     private BackupStore store;
     private ChangeLog log;
@@ -74,7 +79,7 @@ class ArchiveInterruptionTest {
                                 member(WatchClient.class),
                                 member(Etcd.class),
                                 () -> sources.inOrder(),
-                                _ -> bases.remove(),
+                                reason -> snapshots.take(reason),
                                 BackupRepository.open(store, "test"),
                                 log,
                                 "store",
@@ -83,7 +88,7 @@ class ArchiveInterruptionTest {
                                 root.resolve("spool"),
                                 () -> {},
                                 ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(50), 1 << 20),
-                                InstantSource.system()));
+                                () -> Instant.now().plus(skipped)));
     }
 
     @AfterEach
@@ -125,6 +130,34 @@ class ArchiveInterruptionTest {
         };
     }
 
+    private static OperatorException busy() {
+        return new OperatorException(
+                Failure.BUSY,
+                ErrorCode.CLUSTER_BUSY,
+                "the cluster is locked",
+                "Nothing was changed.",
+                "quorate daemon status");
+    }
+
+    @Test
+    void waitingForAnotherBackupIsAProblemOnlyAfterALongTime() throws Exception {
+        var problems = new ArrayList<String>();
+        snapshots =
+                _ -> {
+                    problems.add(archiver.status().problem().orElse("none"));
+                    if (problems.size() == 2) {
+                        skipped = Archiver.LOCK_WAIT_MAX.plusSeconds(1);
+                        archiver.stop();
+                    }
+                    throw busy();
+                };
+
+        archiver.archive();
+
+        assertThat(problems).containsExactly("none", "none");
+        assertThat(archiver.status().problem().orElseThrow()).contains("the cluster is locked");
+    }
+
     /// Uploading a large snapshot can take longer than etcd retains its history.
     @Test
     void startsChainBeforeSnapshotWhenCompactionOutrunsIt() throws Exception {
@@ -147,6 +180,13 @@ class ArchiveInterruptionTest {
                 .as("later revisions are not restorable yet")
                 .isEqualTo(10);
 
+        snapshots =
+                _ -> {
+                    throw busy();
+                };
+        assertThatThrownBy(archiver::takePendingSnapshot).hasMessageContaining("locked");
+        assertThat(archiver.status().problem()).isEmpty();
+        snapshots = _ -> bases.remove();
         archiver.takePendingSnapshot();
         archiver.takePendingSnapshot();
 

@@ -157,8 +157,8 @@ public record ArchivingService(
     }
 
     /// Publishes the archiver's progress to other processes.
-    public void writeHeartbeat(ArchiverStatus status) throws IOException {
-        ArchiverHeartbeat.write(state, status, automation.clock().instant());
+    public void writeHeartbeat(ArchiverStatus status, String problem) throws IOException {
+        ArchiverHeartbeat.write(state, status, problem, automation.clock().instant());
     }
 
     /// Publishes why no archiver is running.

@@ -90,7 +90,7 @@ public sealed interface Channel {
                     new ExternalCommand(arguments, Path.of("/"), environment)
                             .run(TIMEOUT, json(alert.webhookBody()));
             if (!result.succeeded()) {
-                throw new IOException(
+                throw new RejectedException(
                         "exit code %d: %s"
                                 .formatted(result.exitCode(), Text.printable(result.lastLine())));
             }

@@ -14,8 +14,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -97,17 +98,53 @@ public final class Outbox {
         }
     }
 
-    /// Sends the queued notifications in order. No lock is held while the receiver responds.
+    /// Sends the queued notifications in order, and then repeats the firing alerts to Alertmanager.
+    /// A rejection delays only the same alert. No lock is held while the receiver responds.
     public void deliver(InstantSource clock) throws IOException, InterruptedException {
         queued.drainPermits();
-        for (var next = next(); next.isPresent(); next = next()) {
-            channel.send(next.get(), clock.instant());
-            delivered(next.get());
+        var rejected = new LinkedHashMap<String, RejectedException>();
+        for (var alert : pending()) {
+            var fingerprint = alert.fingerprint();
+            if (rejected.containsKey(fingerprint)) {
+                continue;
+            }
+            // A receiver that rejects every end must still learn that the alert has begun again.
+            if (send(alert, clock, rejected) || endIsOutdated(alert)) {
+                rejected.remove(fingerprint);
+                delivered(alert);
+            }
+        }
+        if (channel instanceof Channel.Alertmanager) {
+            for (var alert : firing()) {
+                var _ = send(alert, clock, rejected);
+            }
+        }
+        if (!rejected.isEmpty()) {
+            throw rejected.firstEntry().getValue();
         }
     }
 
-    private synchronized Optional<Alert> next() {
-        return pending.stream().findFirst();
+    private boolean send(Alert alert, InstantSource clock, Map<String, RejectedException> rejected)
+            throws IOException, InterruptedException {
+        try {
+            channel.send(alert, clock.instant());
+            return true;
+        } catch (RejectedException rejection) {
+            rejected.put(alert.fingerprint(), rejection);
+            return false;
+        }
+    }
+
+    private synchronized boolean endIsOutdated(Alert alert) {
+        return alert.endsAt().isPresent()
+                && pending.stream()
+                        .anyMatch(each ->
+                                each.endsAt().isEmpty() && each.labels().equals(alert.labels()));
+    }
+
+    /// Returns the notifications that the receiver has not accepted, oldest first.
+    public synchronized List<Alert> pending() {
+        return List.copyOf(pending);
     }
 
     private synchronized void delivered(Alert alert) {
@@ -116,7 +153,7 @@ public final class Outbox {
     }
 
     /// Returns the alerts that have begun and not ended.
-    public synchronized List<Alert> firing() {
+    synchronized List<Alert> firing() {
         return List.copyOf(firing);
     }
 

@@ -11,12 +11,14 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.util.Base64;
+import java.util.Set;
 
 import javax.net.ssl.HttpsURLConnection;
 
 /// The URL of a receiver. Its path, query and password are secrets, so they are never printed.
 public record ReceiverUrl(URI uri) {
     private static final int TIMEOUT_MILLIS = 10_000;
+    private static final Set<Integer> UNAVAILABLE = Set.of(408, 429, 502, 503, 504);
 
     static ReceiverUrl parse(String text) {
         try {
@@ -54,8 +56,12 @@ public record ReceiverUrl(URI uri) {
                 connection.getOutputStream().write(json);
             }
             // The response body is not reported, because it may repeat the URL.
-            if (connection.getResponseCode() / 100 != 2) {
-                throw new IOException("HTTP status " + connection.getResponseCode());
+            var status = connection.getResponseCode();
+            if (status / 100 != 2) {
+                var text = "HTTP status " + status;
+                throw UNAVAILABLE.contains(status)
+                        ? new IOException(text)
+                        : new RejectedException(text);
             }
         } catch (UnknownHostException unknown) {
             throw new IOException("unknown host " + unknown.getMessage(), unknown);

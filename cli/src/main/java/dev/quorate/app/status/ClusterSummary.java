@@ -1,5 +1,7 @@
 package dev.quorate.app.status;
 
+import dev.quorate.manager.state.ClusterRecord.State;
+
 import java.util.Optional;
 
 /// One row of `cluster list`. Unknown values are empty.
@@ -11,13 +13,20 @@ public record ClusterSummary(
         Optional<Integer> members,
         Optional<String> version,
         Optional<Long> revision) {
-    static ClusterSummary of(ClusterStatus status, String health) {
+    static ClusterSummary of(ClusterStatus status) {
         return new ClusterSummary(
                 status.name(),
-                health,
+                status.health().name(),
                 Optional.of(status.members().size()).filter(_ -> !status.clusterId().isEmpty()),
                 Optional.of(status.etcdVersion()),
                 status.revision());
+    }
+
+    /// Shows the lifecycle state instead of the health, unless the cluster is active.
+    ClusterSummary in(State state) {
+        return state == State.ACTIVE
+                ? this
+                : new ClusterSummary(name, state.name(), members, version, revision);
     }
 
     static ClusterSummary unknown(String name) {

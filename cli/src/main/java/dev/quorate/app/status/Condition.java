@@ -36,6 +36,7 @@ public record Condition(
 
     /// The kind of a condition. Conditions are reported in this order.
     public enum Type {
+        NOT_MONITORED("NotMonitored", Severity.CRITICAL),
         CERTIFICATE_INVALID("CertificateInvalid", Severity.CRITICAL),
         UNREACHABLE("Unreachable", Severity.CRITICAL),
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),

@@ -160,6 +160,12 @@ public final class Conditions {
                 .filter(_ -> state != State.ACTIVE && state != State.DESTROYED);
     }
 
+    /// Returns the condition of a cluster that the daemon no longer probes.
+    public static Condition notMonitored(String cluster, String cause) {
+        return Condition.of(Type.NOT_MONITORED, "the cluster is not monitored: " + cause)
+                .withRemedy("quorate cluster status -c " + cluster);
+    }
+
     /// Reports an upgrade or a change of flags that has reached only some of the members.
     private static Optional<Condition> rollout(ClusterSpec spec, ClusterView view) {
         var running =

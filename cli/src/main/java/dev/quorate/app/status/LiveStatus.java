@@ -56,20 +56,19 @@ public record LiveStatus(AppContext app, Probes probes) {
 
     /// Returns the names of the clusters, except those that are known to be destroyed or forgotten.
     public List<String> names() throws IOException {
-        var directory = app.stateDirectory();
-        var names = new ArrayList<String>();
-        for (var name : directory.clusters()) {
-            try {
-                var state = directory.cluster(name);
-                if (state.isPresent() && state.get().record().state() != State.DESTROYED) {
-                    names.add(name);
-                }
-            } catch (OperatorException | IOException unreadable) {
-                // The entry of the cluster reports the error.
-                names.add(name);
-            }
+        return app.stateDirectory().clusters().stream()
+                .filter(name -> lifecycle(name) != State.DESTROYED)
+                .toList();
+    }
+
+    private State lifecycle(String name) {
+        try {
+            var state = app.stateDirectory().cluster(name);
+            return state.isPresent() ? state.get().record().state() : State.DESTROYED;
+        } catch (OperatorException | IOException unreadable) {
+            // The entry of the cluster reports the error.
+            return State.ACTIVE;
         }
-        return names;
     }
 
     /// Returns an entry for each name. A cluster with unreadable files does not hide the others.
@@ -85,15 +84,16 @@ public record LiveStatus(AppContext app, Probes probes) {
         return entries;
     }
 
-    /// Returns the rows of `cluster list`. A cluster without a recent probe is `UNKNOWN`.
+    /// Returns the rows of `cluster list`. An active cluster without a recent probe is `UNKNOWN`.
     public List<ClusterSummary> summaries() throws IOException, InterruptedException {
         var oldest = app.clock().instant().minus(MAX_PROBE_AGE);
         return all().stream()
                 .map(entry ->
                         entry.status()
                                 .filter(_ -> entry.probedAt().filter(oldest::isBefore).isPresent())
-                                .map(status -> ClusterSummary.of(status, status.health().name()))
+                                .map(ClusterSummary::of)
                                 .orElse(ClusterSummary.unknown(entry.name())))
+                .map(row -> row.in(lifecycle(row.name())))
                 .toList();
     }
 

@@ -186,10 +186,7 @@ public record StatusService(AppContext app) {
                                         : cluster.spec().version().toString());
                 if (state != State.DESTROYED) {
                     var status = status(cluster, LIST_PROBE_TIMEOUT);
-                    clusters.add(
-                            ClusterSummary.of(
-                                    status,
-                                    state == State.ACTIVE ? status.health().name() : state.name()));
+                    clusters.add(ClusterSummary.of(status).in(state));
                 } else if (includeDestroyed) {
                     clusters.add(
                             new ClusterSummary(

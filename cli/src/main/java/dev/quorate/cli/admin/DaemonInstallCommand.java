@@ -29,7 +29,9 @@ import java.util.List;
                 + " /etc/quorate/store.env (mode 0600). Succeeds only when the running daemon has"
                 + " reached each cluster and its backup store.",
             "Needs root. Run it again to change the options or the credentials; local members keep"
-                    + " running. --dry-run prints the unit."
+                    + " running. --dry-run prints the unit.",
+            "--identity is needed only if backups are encrypted: for drills, and for the"
+                    + " dashboard's key sizes and restore plans."
         },
         footer = {
             "  quorate daemon install",

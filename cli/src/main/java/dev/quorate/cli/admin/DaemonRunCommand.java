@@ -32,7 +32,8 @@ import java.time.Duration;
             "It serves the dashboard and the API, which need a login from `quorate ui`, and TLS"
                     + " except on loopback. /metrics, /healthz and /readyz on the same port need"
                     + " neither.",
-            "--identity is needed only for drills of encrypted backups."
+            "--identity is needed only if backups are encrypted: for drills, and for the"
+                    + " dashboard's key sizes and restore plans."
         },
         footer = {
             "  quorate daemon run",

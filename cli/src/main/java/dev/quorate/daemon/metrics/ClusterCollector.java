@@ -1,6 +1,7 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition;
@@ -19,6 +20,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.restore.drill.LatestDrill;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Collects the metrics of one cluster. The reconcile loop pushes probes and decisions, and a
 /// scrape reads the state directory. A scrape contacts no member and no backup store.
@@ -53,6 +56,8 @@ public final class ClusterCollector implements ReconcileListener {
     /// overdue.
     private static final Duration STORE_PROBE_MAX_AGE = STORE_PROBE_INTERVAL.plusSeconds(25);
 
+    private static final Duration PROBE_MAX_AGE = Duration.ofMinutes(1);
+
     private final FileClusterState state;
     private final InstantSource clock;
     private final DurationHistogram probeDurations = new DurationHistogram();
@@ -68,11 +73,15 @@ public final class ClusterCollector implements ReconcileListener {
     private Optional<String> failure = Optional.empty();
     private volatile Instant progressAt;
 
+    /// The last time at which the cluster was probed or, not being active, needed no probe.
+    private volatile Instant monitoredAt;
+
     ClusterCollector(FileClusterState state, InstantSource clock) {
         this.state = state;
         this.clock = clock;
         this.storeProbedAt = clock.instant();
         this.progressAt = clock.instant();
+        this.monitoredAt = clock.instant();
         KINDS.forEach(kind -> decisions.put(kind, 0L));
     }
 
@@ -80,6 +89,7 @@ public final class ClusterCollector implements ReconcileListener {
     public void observed(ClusterSpec spec, ClusterView view, Duration took) {
         progressed();
         probeDurations.add(took);
+        monitoredAt = clock.instant();
         // An external cluster has one certificate, which its owner renews without an operation.
         var read = due() || spec.external().isPresent() ? readCertificates(spec) : certificates();
         synchronized (this) {
@@ -191,9 +201,13 @@ public final class ClusterCollector implements ReconcileListener {
     ClusterSample sample(Optional<ArchiverStatus> archive) {
         Optional<LatestBackup> backup = read(() -> LatestBackup.read(state), Optional.empty());
         var stored = stored();
-        var conditions =
+        var probed =
                 stored.recovery()
                         .flatMap(recovery -> read(() -> conditions(recovery), Optional.empty()));
+        var conditions =
+                notMonitored(false)
+                        .map(added -> with(probed.orElse(List.of()), added))
+                        .or(() -> probed);
         synchronized (this) {
             return new ClusterSample(
                     state.name(),
@@ -213,25 +227,60 @@ public final class ClusterCollector implements ReconcileListener {
 
     /// Returns the current conditions, or empty if they are unknown. Only active clusters are
     /// probed.
-    public Optional<List<Condition>> conditions() {
-        return read(
-                () -> {
-                    var lifecycle = state.record().state();
-                    var last = lastProbe();
-                    if (lifecycle != State.ACTIVE) {
-                        return Optional.of(Conditions.lifecycle(lifecycle).stream().toList());
-                    }
-                    return last.isEmpty()
-                            ? Optional.empty()
-                            : conditions(RecoveryStatus.of(state, last.get().spec(), true, clock));
-                },
-                Optional.empty());
+    ///
+    /// @param active the conditions that have begun. Without a probe, none is known to have ended.
+    public Optional<List<Condition>> conditions(List<Condition> active) {
+        var lifecycle = lifecycle();
+        if (lifecycle != State.ACTIVE) {
+            monitoredAt = clock.instant();
+            var kept = lifecycle == State.RESTORING ? active : List.<Condition>of();
+            return Optional.of(
+                    Conditions.lifecycle(lifecycle).map(added -> with(kept, added)).orElse(kept));
+        }
+        var reported =
+                active.stream().anyMatch(each -> each.type() == Condition.Type.NOT_MONITORED);
+        return notMonitored(reported).map(added -> with(active, added)).or(this::probedConditions);
+    }
+
+    private Optional<List<Condition>> probedConditions() {
+        return lastProbe()
+                .flatMap(last ->
+                        read(
+                                () ->
+                                        conditions(
+                                                RecoveryStatus.of(state, last.spec(), true, clock)),
+                                Optional.empty()));
+    }
+
+    private State lifecycle() {
+        return read(() -> state.record().state(), State.ACTIVE);
+    }
+
+    /// A step of an operation may delay the next probe, but does not explain an earlier delay.
+    private Optional<Condition> notMonitored(boolean reported) {
+        var age = Duration.between(monitoredAt, clock.instant());
+        if (age.compareTo(PROBE_MAX_AGE) < 0 || lifecycle() != State.ACTIVE) {
+            return Optional.empty();
+        }
+        var cause = failure();
+        var excused =
+                !reported
+                        && cause.isEmpty()
+                        && age.compareTo(Metrics.STALL_TIMEOUT) < 0
+                        && read(() -> state.locks().holder(Role.OPERATION).isPresent(), false);
+        var text = cause.orElse("no probe has finished for " + Text.age(age));
+        return Optional.of(Conditions.notMonitored(state.name(), text)).filter(_ -> !excused);
+    }
+
+    private static List<Condition> with(List<Condition> kept, Condition added) {
+        var others = kept.stream().filter(each -> each.type() != added.type());
+        return Stream.concat(Stream.of(added), others).toList();
     }
 
     /// Returns why the cluster may not meet its RPO objective or, if it has none, why its backups
     /// fail.
     ///
-    /// @param found the result of [#conditions()]
+    /// @param found the result of [#conditions(List)]
     public Optional<String> backupProblem(List<Condition> found) {
         if (!read(() -> state.record().state() == State.ACTIVE, false)) {
             return Optional.of("a create, restore or destroy has not finished");
@@ -239,9 +288,10 @@ public final class ClusterCollector implements ReconcileListener {
         var objective = lastProbe().flatMap(last -> last.spec().objectives().rpo()).isPresent();
         return found.stream()
                 .filter(each ->
-                        objective
-                                ? each.type() == Condition.Type.RPO_MISSED
-                                : each.concernsBackups())
+                        each.type() == Condition.Type.NOT_MONITORED
+                                || (objective
+                                        ? each.type() == Condition.Type.RPO_MISSED
+                                        : each.concernsBackups()))
                 .findFirst()
                 .map(Condition::message);
     }

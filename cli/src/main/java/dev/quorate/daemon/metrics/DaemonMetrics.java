@@ -45,6 +45,14 @@ final class DaemonMetrics {
                                     + " second",
                             sample -> Stream.of(point(seconds(sample.heartbeatAt())))),
                     new MetricFamily<>(
+                            "quorate_notifications_queued",
+                            Type.GAUGE,
+                            List.of("channel"),
+                            "Number of notifications that the channel has not accepted",
+                            sample ->
+                                    sample.queueLengths().entrySet().stream()
+                                            .map(each -> point(each.getValue(), each.getKey()))),
+                    new MetricFamily<>(
                             "process_cpu_seconds_total",
                             Type.COUNTER,
                             List.of(),

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// The daemon's metrics registry, with its liveness and readiness checks.
@@ -23,12 +24,13 @@ public final class Metrics implements LiveStatus.Probes {
     private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(30);
 
     /// Longer than any step of a reconcile loop, including a download of etcd.
-    private static final Duration STALL_TIMEOUT = Duration.ofMinutes(15);
+    static final Duration STALL_TIMEOUT = Duration.ofMinutes(15);
 
     private final String version;
     private final InstantSource clock;
     private final Map<String, ClusterCollector> clusters = new ConcurrentSkipListMap<>();
     private volatile ArchiverStatuses archives = ArchiverStatuses.NONE;
+    private volatile Supplier<Map<String, Integer>> queueLengths = Map::of;
     private volatile boolean active;
     private volatile Instant heartbeatAt;
 
@@ -58,6 +60,11 @@ public final class Metrics implements LiveStatus.Probes {
     /// Sets the source of archiver progress.
     public void archives(ArchiverStatuses statuses) {
         archives = statuses;
+    }
+
+    /// Sets the source of the number of queued notifications by channel.
+    public void notifications(Supplier<Map<String, Integer>> lengths) {
+        queueLengths = lengths;
     }
 
     /// Records an iteration of the main loop.
@@ -104,7 +111,13 @@ public final class Metrics implements LiveStatus.Probes {
                         .map(entry -> entry.getValue().sample(archives.of(entry.getKey())))
                         .toList();
         var daemon =
-                new DaemonSample(version, active, samples.size(), heartbeatAt, ProcessSample.now());
+                new DaemonSample(
+                        version,
+                        active,
+                        samples.size(),
+                        heartbeatAt,
+                        active ? queueLengths.get() : Map.of(),
+                        ProcessSample.now());
         return new MetricSnapshots(
                 Stream.of(
                                 Exposition.of(DaemonMetrics.ALL, List.of(daemon)),

@@ -3,13 +3,18 @@ package dev.quorate.app.notify;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import com.sun.net.httpserver.HttpServer;
+
 import dev.quorate.app.status.Condition;
 import dev.quorate.manager.json.RecordFile;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -17,6 +22,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /// Tests the queue of a channel, with a command that fails while the file `down` exists.
@@ -27,7 +33,11 @@ class OutboxTest {
     @TempDir Path home;
 
     private Outbox outbox() {
-        var script = "cd \"$0\" && ! test -e down && echo \"$QUORATE_ALERT\" >>sent";
+        return outbox("! test -e down");
+    }
+
+    private Outbox outbox(String accepts) {
+        var script = "cd \"$0\" && " + accepts + " && echo \"$QUORATE_ALERT\" >>sent";
         return new Outbox(
                 home, new Channel.Command(List.of("/bin/sh", "-c", script, home.toString())));
     }
@@ -127,6 +137,61 @@ class OutboxTest {
         assertThat(pending).hasSize(Outbox.PENDING_MAX);
         assertThat(pending.getFirst().cluster()).isEqualTo("prod");
         assertThat(pending.getLast().status()).isEqualTo("resolved");
+    }
+
+    @Test
+    void rejectionDelaysOnlyTheSameAlert() throws Exception {
+        var outbox = outbox("test \"$QUORATE_ALERT\" != '[firing] dev: a'");
+        update(outbox, "dev", "a");
+        update(outbox, "dev", "b");
+
+        assertThatIOException().isThrownBy(() -> outbox.deliver(CLOCK));
+
+        assertThat(home.resolve("sent")).hasContent("[firing] dev: b");
+        assertThat(outbox.pending())
+                .extracting(Alert::status)
+                .containsExactly("firing", "resolved");
+    }
+
+    @Test
+    void alertFiresAgainAlthoughItsEndIsAlwaysRejected() throws Exception {
+        var outbox = outbox("! grep -q resolved");
+        update(outbox, "dev", "a");
+        update(outbox, "dev");
+        assertThatIOException().isThrownBy(() -> outbox.deliver(CLOCK));
+
+        update(outbox, "dev", "a");
+
+        assertThat(deliver(outbox)).containsExactly("[firing] dev: a", "[firing] dev: a");
+    }
+
+    /// After a rejection, both alerts are also repeated as firing.
+    @ParameterizedTest
+    @CsvSource({"400, 4", "503, 1"})
+    void triesOtherAlertsUnlessTheReceiverIsDown(int status, int requests) throws Exception {
+        var count = new AtomicInteger();
+        var server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        server.createContext(
+                "/",
+                exchange -> {
+                    count.incrementAndGet();
+                    exchange.sendResponseHeaders(status, -1);
+                    exchange.close();
+                });
+        server.start();
+        try {
+            var url = ReceiverUrl.parse("http://127.0.0.1:" + server.getAddress().getPort());
+            var outbox = new Outbox(home, new Channel.Alertmanager(url));
+            update(outbox, "dev", "a", "b");
+
+            assertThatIOException()
+                    .isThrownBy(() -> outbox.deliver(CLOCK))
+                    .withMessage("HTTP status " + status);
+
+            assertThat(count).hasValue(requests);
+        } finally {
+            server.stop(0);
+        }
     }
 
     private Path file() throws IOException {

@@ -140,6 +140,7 @@ class RecoveryStatusTest {
                             ArchiverStatus.Uploads.NONE,
                             false,
                             Optional.empty()),
+                    "",
                     mark);
             var times = List.of(start, start.plusSeconds(60)).iterator();
             assertThat(RecoveryStatus.of(cluster, times::next).rpo()).isZero();

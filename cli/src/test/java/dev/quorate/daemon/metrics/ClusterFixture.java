@@ -130,7 +130,7 @@ record ClusterFixture(FileClusterState state, ClusterSpec spec) {
                  "lastSuccess": {"slot": "2026-03-01T11:00:00Z", "startedAt": "2026-03-01T11:00:00Z",
                           "endedAt": "2026-03-01T11:00:02Z", "message": "x"}}
                 """);
-        ArchiverHeartbeat.write(state, archive(), NOW);
+        ArchiverHeartbeat.write(state, archive(), "", NOW);
         return this;
     }
 

@@ -73,6 +73,8 @@ class MetricsPageTest {
     private String scraped() throws IOException, InterruptedException {
         var known = ClusterFixture.in(root, "dev").withBackup();
         var metrics = new Metrics("1.2.3", InstantSource.fixed(ClusterFixture.NOW));
+        metrics.heartbeat(true);
+        metrics.notifications(() -> Map.of("command /bin/true", 1));
         metrics.archives(_ -> Optional.of(ClusterFixture.archive()));
         var collector = metrics.register(known.state());
         collector.observed(known.spec(), known.healthyView(), Duration.ofMillis(20));

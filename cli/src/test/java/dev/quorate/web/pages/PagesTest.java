@@ -15,16 +15,19 @@ import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.RecoveryPlan;
 import dev.quorate.app.activity.RecoveryTimeline;
 import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.status.ClusterSummary;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.Shell;
 import dev.quorate.daemon.metrics.Metrics;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.web.Request;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
@@ -314,6 +317,20 @@ class PagesTest {
                                             .contains("Error:")
                                             .doesNotContain("hx-get");
                                 }));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ACTIVE, UNKNOWN", "RESTORING, RESTORING", "BOOTSTRAPPING, BOOTSTRAPPING"})
+    void clusterListShowsTheLifecycleStateUnlessActive(ClusterRecord.State state, String shown)
+            throws Exception {
+        new Shell(home).register("dev");
+        var app = new Shell(home).environment().app();
+        var files = app.stateDirectory().cluster("dev").orElseThrow();
+        files.write(files.record().in(state));
+
+        assertThat(new LiveStatus(app, new Metrics("1", app.clock())).summaries())
+                .extracting(ClusterSummary::health)
+                .containsExactly(shown);
     }
 
     private Pages pages() {

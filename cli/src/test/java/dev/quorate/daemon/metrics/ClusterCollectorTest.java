@@ -1,0 +1,105 @@
+package dev.quorate.daemon.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.Condition.Type;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.LockManager.Role;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Tests the conditions of a cluster that is not being probed.
+class ClusterCollectorTest {
+    private Instant now = ClusterFixture.NOW;
+    private ClusterFixture cluster;
+    private ClusterCollector collector;
+    private List<Condition> active = List.of();
+
+    @BeforeEach
+    void loseQuorum(@TempDir Path root) throws IOException {
+        cluster = ClusterFixture.in(root, "dev").withBackup();
+        collector = new ClusterCollector(cluster.state(), () -> now);
+        probe(1);
+        assertThat(after(0)).contains(Type.QUORUM_LOST);
+    }
+
+    private void probe(int serving) {
+        collector.observed(cluster.spec(), cluster.view(serving), Duration.ZERO);
+    }
+
+    private List<Type> after(int seconds) {
+        now = now.plusSeconds(seconds);
+        active = collector.conditions(active).orElseThrow();
+        return active.stream().map(Condition::type).toList();
+    }
+
+    private void enter(State state) throws IOException {
+        cluster.state().write(cluster.state().record().in(state));
+    }
+
+    @Test
+    void reportsAfterAMinuteWithoutAProbeAndWithholdsTheHeartbeat() {
+        collector.failed("unknown field");
+        assertThat(after(59)).doesNotContain(Type.NOT_MONITORED);
+
+        after(1);
+
+        assertThat(after(2)).containsOnlyOnce(Type.NOT_MONITORED, Type.QUORUM_LOST);
+        assertThat(collector.backupProblem(active))
+                .hasValue("the cluster is not monitored: unknown field");
+        probe(3);
+        assertThat(after(2)).doesNotContain(Type.NOT_MONITORED, Type.QUORUM_LOST);
+    }
+
+    @Test
+    void reportsThatARestartedDaemonHasNeverProbed() {
+        collector = new ClusterCollector(cluster.state(), () -> now);
+        assertThat(collector.conditions(active)).isEmpty();
+
+        assertThat(after(60)).contains(Type.NOT_MONITORED, Type.QUORUM_LOST);
+        assertThat(collector.sample(Optional.empty()).conditions().orElseThrow())
+                .extracting(Condition::type)
+                .containsExactly(Type.NOT_MONITORED);
+    }
+
+    @Test
+    void operationMayDelayAProbeButNotForever() throws IOException {
+        try (var _ = cluster.state().locks().take(Role.OPERATION, "repair", "daemon")) {
+            assertThat(after(600)).doesNotContain(Type.NOT_MONITORED);
+            assertThat(after(300)).contains(Type.NOT_MONITORED);
+        }
+    }
+
+    @Test
+    void laterOperationDoesNotEndTheCondition() throws IOException {
+        after(60);
+        try (var _ = cluster.state().locks().take(Role.OPERATION, "scale", "me")) {
+            assertThat(after(2)).contains(Type.NOT_MONITORED);
+        }
+    }
+
+    @Test
+    void restoreEndsNoConditionAndNeedsNoProbe() throws IOException {
+        enter(State.RESTORING);
+        after(2);
+        assertThat(after(3600))
+                .containsOnlyOnce(Type.QUORUM_LOST, Type.LIFECYCLE_INCOMPLETE)
+                .doesNotContain(Type.NOT_MONITORED);
+
+        enter(State.ACTIVE);
+        assertThat(after(2)).doesNotContain(Type.NOT_MONITORED, Type.LIFECYCLE_INCOMPLETE);
+
+        enter(State.DESTROYING);
+        assertThat(after(2)).containsExactly(Type.LIFECYCLE_INCOMPLETE);
+    }
+}
