@@ -2,9 +2,7 @@
 @param dev.quorate.app.activity.RecoveryPlan plan
 @param java.time.Instant now
 @for(var burst : plan.deletions())
-  !{var largest = burst == plan.deletions().getFirst();}
-  <p class="${largest ? null : "muted"}">
-    ${largest ? "" : "Not part of this plan:"}
+  <p>
     <strong>${Text.number(burst.keys())} ${burst.keys() == 1 ? "key" : "keys"} deleted</strong> under <code>${burst.prefix().isEmpty() ? "any prefix" : Text.printable(burst.prefix())}</code>
     <small>${burst.timed() ? "from " + TimeRange.second(burst.from()) : "by " + TimeRange.second(burst.until())}, ${dev.quorate.app.backup.Revisions.text(burst.firstRevision(), burst.lastRevision())}</small>
   </p>
@@ -14,12 +12,13 @@
 @endif
 @if(plan.point().isPresent())
   @template.facts(Fact.plan(plan.point().get()))
+  <p class="muted">${String.join(" ", plan.point().get().explanation())}</p>
   <p><strong>Data loss if the whole cluster is restored:</strong> ${plan.point().get().loss()} <small>as of ${TimeRange.second(now)}</small></p>
 @endif
 @for(var note : plan.notes())
   <p class="notice warn">${Text.printable(note)}</p>
 @endfor
 @for(var command : plan.commands())
-  <p>${command.description()}:</p>
+  <p>${Text.printable(command.description())}:</p>
   @template.command(command.command())
 @endfor

@@ -25,7 +25,7 @@ final class TlsRelay implements AutoCloseable {
     private static final int HANDSHAKE = 0x16;
 
     private static final int FIRST_BYTE_MILLIS = 5_000;
-    private static final int IDLE_MILLIS = 60_000;
+    private static final int IDLE_MILLIS = WebServer.RESPONSE_SECONDS * 1000;
 
     private final ServerSocket listener;
     private final InetSocketAddress backend;

@@ -26,6 +26,10 @@ import java.util.stream.Stream;
 public final class WebServer implements AutoCloseable {
     static final int MAX_CONNECTIONS = 128;
 
+    /// Includes the handler's time, so it must exceed the 120s that a page waits for a restore
+    /// plan.
+    static final int RESPONSE_SECONDS = 150;
+
     private static final Logger LOG = LoggerFactory.getLogger(WebServer.class);
     private static final Map<String, String> HEADERS =
             Map.of(
@@ -48,7 +52,7 @@ public final class WebServer implements AutoCloseable {
         // The JDK's server reads these once. Without limits, an incomplete request stays open
         // forever.
         System.setProperty("sun.net.httpserver.maxReqTime", "5");
-        System.setProperty("sun.net.httpserver.maxRspTime", "30");
+        System.setProperty("sun.net.httpserver.maxRspTime", Integer.toString(RESPONSE_SECONDS));
         System.setProperty("jdk.httpserver.maxConnections", Integer.toString(MAX_CONNECTIONS));
         System.setProperty("sun.net.httpserver.nodelay", "true");
     }

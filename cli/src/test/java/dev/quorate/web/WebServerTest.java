@@ -17,7 +17,9 @@ import dev.quorate.certs.Tls;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,8 +40,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 import javax.net.SocketFactory;
@@ -265,6 +269,17 @@ class WebServerTest {
         assertThat(get("/metrics", NAMED).status()).isEqualTo(200);
     }
 
+    /// A restore plan can take this long. The timeouts cannot be shortened for a test.
+    @Test
+    @Tag("full")
+    @Timeout(120)
+    void deliversAResponseThatTakesOverAMinuteThroughTls() throws IOException {
+        var pair = serveTls();
+        sockets = Tls.socketFactory(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
+
+        assertThat(get("/slow", NAMED, bearer()).text()).endsWith("private\n");
+    }
+
     @Test
     void usesARenewedCertificateWithoutARestartAndIgnoresABrokenOne() throws IOException {
         var pair = serveTls();
@@ -339,6 +354,11 @@ class WebServerTest {
                     if (request.path().equals("/broken")) {
                         throw new IOException("the disk is gone");
                     }
+                    if (request.path().equals("/slow")) {
+                        // Nothing releases the latch, like a backup store that hangs until a
+                        // timeout.
+                        assertThat(new CountDownLatch(1).await(62, TimeUnit.SECONDS)).isFalse();
+                    }
                     return Response.text(200, "private");
                 };
         return new WebServer(
@@ -374,7 +394,7 @@ class WebServerTest {
         lines.addAll(List.of(headers));
         lines.add("Connection: close\r\n\r\n");
         try (var socket = sockets.createSocket(LOOPBACK, server.address().getPort())) {
-            socket.setSoTimeout(60_000);
+            socket.setSoTimeout(90_000);
             socket.getOutputStream().write(String.join("\r\n", lines).getBytes(UTF_8));
             return new Reply(new String(socket.getInputStream().readAllBytes(), UTF_8));
         }

@@ -29,7 +29,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -131,8 +133,12 @@ class ActivityIT {
             var tooEarly = activity.planAt(NAME, start.minusSeconds(3600));
             assertThat(tooEarly.problem()).isPresent();
             assertThat(tooEarly.commands()).isNotEmpty();
-            assertThat(activity.planAt(NAME, plan.deletions().getFirst().until()).point())
-                    .isPresent();
+            assertThat(
+                            activity.planAt(NAME, plan.deletions().getFirst().until())
+                                    .point()
+                                    .orElseThrow()
+                                    .explanation())
+                    .anyMatch(sentence -> sentence.contains("resolves to revision"));
 
             quorate.succeed("dr", "drill", "-c", NAME);
             var timeline =
@@ -149,6 +155,53 @@ class ActivityIT {
             assertThat(timeline.lineages()).hasSize(1);
             assertThat(activity.backupDays(NAME).stream().mapToInt(BackupDay::succeeded).sum())
                     .isGreaterThanOrEqualTo(2);
+        }
+    }
+
+    @Test
+    void plansForAllBurstsOfAnIncident() throws Exception {
+        quorate.create(NAME, 1, "3.6.16");
+        quorate.start("daemon", "run", "--listen", "off");
+        var activity = new ActivityService(app(), AgeIdentities.NONE);
+        try (var cluster = app().open(NAME);
+                var keys =
+                        KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
+            awaitArchived(cluster, 1);
+            var names = new ArrayList<String>();
+            for (int type = 0; type < 10; type++) {
+                names.add("/registry/type%d/shop/a".formatted(type));
+            }
+            names.addAll(
+                    List.of(
+                            "flat-a",
+                            "flat-b",
+                            "/registry/pods/shop/a",
+                            "/registry/pods/shop/b",
+                            "/registry/pods/shop/c"));
+            long before = 0;
+            for (var name : names) {
+                before = keys.put(name, VALUE);
+            }
+            for (var name : names) {
+                keys.delete(name);
+            }
+            awaitArchived(cluster, before + names.size());
+            until(() -> total(activity, Writes::deletes), deletes -> deletes == names.size());
+
+            var plan = activity.planBeforeDeletions(NAME, start, Instant.now());
+
+            assertThat(plan.point().orElseThrow().revision()).isEqualTo(before);
+            assertThat(plan.notes())
+                    .contains("2 smaller bursts of deletions not shown.")
+                    .anyMatch(note -> note.contains("whole keyspace"));
+            assertThat(plan.commands().getFirst().description())
+                    .contains("/registry/pods/shop/", "without leases", "deleted on purpose");
+            assertThat(plan.commands())
+                    .filteredOn(each -> each.command().contains("restore keys"))
+                    .hasSize(10);
+            run(plan.commands().getFirst());
+            run(plan.commands().get(2));
+            assertThat(keys.count("/registry/")).isEqualTo(4);
         }
     }
 

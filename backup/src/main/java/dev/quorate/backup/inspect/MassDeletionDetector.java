@@ -1,9 +1,9 @@
 package dev.quorate.backup.inspect;
 
 import dev.quorate.backup.inspect.KeyEvent.Kind;
+import dev.quorate.backup.inspect.RoutineDeletions.Group;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,7 +27,8 @@ public final class MassDeletionDetector implements HistoryVisitor {
     private final Duration quiet;
     private final long deletionsMin;
     private final int burstsMax;
-    private final Map<ByteBuffer, OpenBurst> open = new HashMap<>();
+    private final RoutineDeletions routine;
+    private final Map<Group, OpenBurst> open = new HashMap<>();
     private final PriorityQueue<MassDeletion> found = new PriorityQueue<>(BY_SIZE);
     private final List<RevisionRange.Missing> missing = new ArrayList<>();
     private long omitted;
@@ -36,7 +37,11 @@ public final class MassDeletionDetector implements HistoryVisitor {
     /// @param quiet the time without a deletion in the group that ends a burst
     /// @param deletionsMin the minimum size of a reported burst
     /// @param burstsMax the number of largest bursts to keep; at least 1
-    public MassDeletionDetector(Duration quiet, long deletionsMin, int burstsMax) {
+    /// @param baseline the last revisions of the minutes from which to learn the steady rates, with
+    ///   0 for a minute without deletions; only later deletions that stand out are reported
+    public MassDeletionDetector(
+            Duration quiet, long deletionsMin, int burstsMax, List<Long> baseline) {
+        this.routine = new RoutineDeletions(baseline);
         this.quiet = quiet;
         this.deletionsMin = deletionsMin;
         this.burstsMax = burstsMax;
@@ -95,12 +100,12 @@ public final class MassDeletionDetector implements HistoryVisitor {
 
     @Override
     public void change(KeyEvent change) {
-        if (change.kind() != Kind.DELETED) {
+        if (change.kind() != Kind.DELETED || routine.learn(change)) {
             return;
         }
-        var group = ByteBuffer.wrap(PathDepth.NATURAL.group(change.key()));
+        var group = routine.group(change.key());
         var known = open.get(group);
-        if (known != null && follows(known.last, change)) {
+        if (known != null && follows(known, change, group.perMinute())) {
             known.add(change);
             return;
         }
@@ -110,9 +115,16 @@ public final class MassDeletionDetector implements HistoryVisitor {
         open.put(group, new OpenBurst(change, order++));
     }
 
-    private boolean follows(KeyEvent before, KeyEvent next) {
+    private boolean follows(OpenBurst burst, KeyEvent next, int steady) {
+        var before = burst.last;
         if (before.timed() && next.timed()) {
-            return !next.notAfter().isAfter(before.notAfter().plus(quiet));
+            // A burst is twice as fast as the steady rate. While it is too small to be reported,
+            // its average counts, so that a short stall does not cut off its beginning.
+            long pause = before.notAfter().until(next.notAfter()).toMillis();
+            long average =
+                    burst.first.notAfter().until(next.notAfter()).toMillis() / burst.deletions;
+            return pause <= quiet.toMillis()
+                    && (burst.deletions < 2L * steady ? average : pause) * steady <= 30_000;
         }
         // In a very large revision, some changes arrive before their time is known.
         return before.timed() == next.timed()
@@ -134,7 +146,9 @@ public final class MassDeletionDetector implements HistoryVisitor {
     }
 
     private void close(OpenBurst ended) {
-        if (ended.deletions < deletionsMin) {
+        // Keys that share a lease expire together, so a minute's deletions can look like a burst.
+        if (ended.deletions < deletionsMin
+                || ended.deletions < 2L * routine.group(ended.first.key()).perMinute()) {
             return;
         }
         found.add(ended.burst());

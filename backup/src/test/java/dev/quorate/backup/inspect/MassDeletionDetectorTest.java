@@ -3,14 +3,19 @@ package dev.quorate.backup.inspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
 
 class MassDeletionDetectorTest {
-    private final MassDeletionDetector bursts =
-            new MassDeletionDetector(Duration.ofSeconds(10), 1, 3);
+    private MassDeletionDetector bursts =
+            new MassDeletionDetector(Duration.ofSeconds(10), 1, 3, List.of());
 
     private void delete(long revision, double second, String key) {
         bursts.change(change(revision, second, key, true));
@@ -99,6 +104,83 @@ class MassDeletionDetectorTest {
 
         assertThat(bursts.found()).extracting(MassDeletion::deletions).containsExactly(1L, 3L);
         assertThat(bursts.found().getLast().revisionBefore()).isEqualTo(109);
+    }
+
+    /// Runs six minutes, of which the first three are the baseline. Each second has 1,000
+    /// revisions.
+    private List<String> afterBaseline(IntConsumer eachSecond) {
+        bursts =
+                new MassDeletionDetector(
+                        Duration.ofSeconds(10), 1, 100, List.of(59_999L, 119_999L, 179_999L));
+        for (int second = 0; second < 360; second++) {
+            eachSecond.accept(second);
+        }
+        return bursts.found().stream().map(MassDeletionDetectorTest::text).toList();
+    }
+
+    private void deleteAtOnce(double second, int keys, IntFunction<String> key) {
+        for (int i = 0; i < keys; i++) {
+            delete(Math.round(second * 1000), second, key.apply(i));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "/app/locks/%d",
+                "/app/locks/%d/owner",
+                "/app/orders/%d",
+                "/registry/events/shop/%d",
+                "lock-%d"
+            })
+    void separatesAccidentFromSteadyDeletions(String routine) {
+        var found =
+                afterBaseline(second -> {
+                    deleteAtOnce(second, 1, _ -> routine.formatted(second));
+                    if (second == 270) {
+                        deleteAtOnce(270.6, 400, i -> "/app/orders/o" + i);
+                    }
+                });
+
+        assertThat(found).singleElement().asString().matches("40[01] /app/orders/ 270600\\.\\..*");
+    }
+
+    @Test
+    void ignoresKeysThatExpireTogetherEveryMinuteButNotASmallerAccident() {
+        var found =
+                afterBaseline(second -> {
+                    deleteAtOnce(
+                            second,
+                            second % 60 == 5 ? 500 + second : 0,
+                            i -> "/registry/events/shop/" + i);
+                    deleteAtOnce(second, second == 270 ? 3 : 0, i -> "/registry/secrets/shop/" + i);
+                });
+
+        assertThat(found).containsExactly("3 /registry/secrets/shop/ 270000..270000 0 ms");
+    }
+
+    @Test
+    void stallDoesNotCutOffTheBeginningOfABurst() {
+        var found =
+                afterBaseline(second ->
+                        deleteAtOnce(
+                                second,
+                                second == 270 ? 50 : second == 273 ? 400 : 1,
+                                i -> "/app/orders/" + i));
+
+        assertThat(found).containsExactly("452 /app/orders/ 270000..273000 3000 ms");
+    }
+
+    @Test
+    void earlierAccidentIsNotRoutine() {
+        var found =
+                afterBaseline(second ->
+                        deleteAtOnce(
+                                second,
+                                second == 70 ? 5000 : second == 270 ? 40 : 0,
+                                i -> "/app/orders/" + i));
+
+        assertThat(found).containsExactly("40 /app/orders/ 270000..270000 0 ms");
     }
 
     @Test

@@ -1,5 +1,8 @@
 package dev.quorate.app.activity;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.status.RecoveryStatus;
@@ -24,6 +27,9 @@ public final class ActivityService {
     private final AgeIdentities identities;
     private final Map<String, KeyAnalyzer> analyzers = new ConcurrentHashMap<>();
     private final Semaphore downloads = new Semaphore(1);
+
+    /// Limits memory use. A plan keeps running after its client has disconnected.
+    private final Semaphore plans = new Semaphore(2);
 
     /// @param identities decrypt backups for key sizes and deleted prefixes
     public ActivityService(AppContext app, AgeIdentities identities) {
@@ -77,9 +83,7 @@ public final class ActivityService {
     /// Plans a restore of a point in time. This reads the backup store, so do not poll it.
     public RecoveryPlan planAt(String cluster, Instant time)
             throws IOException, InterruptedException {
-        try (var scope = open(cluster)) {
-            return new RecoveryPlanner(app, scope).at(time);
-        }
+        return plan(cluster, planner -> planner.at(time));
     }
 
     /// Plans how to undo the highest spike of deletes in a time range, such as one bucket of a
@@ -88,13 +92,27 @@ public final class ActivityService {
     /// @param to exclusive
     public RecoveryPlan planBeforeDeletions(String cluster, Instant from, Instant to)
             throws IOException, InterruptedException {
-        try (var scope = open(cluster)) {
-            return new RecoveryPlanner(app, scope).beforeDeletions(from, to);
-        }
+        return plan(cluster, planner -> planner.beforeDeletions(from, to));
     }
 
-    private BackupScope open(String cluster) throws IOException {
-        return BackupScope.openConfigured(app.stateDirectory(), app.open(cluster))
-                .withIdentities(identities);
+    interface Planning {
+        RecoveryPlan with(RecoveryPlanner planner) throws IOException, InterruptedException;
+    }
+
+    RecoveryPlan plan(String cluster, Planning planning) throws IOException, InterruptedException {
+        if (!plans.tryAcquire()) {
+            throw new OperatorException(
+                    Failure.BUSY,
+                    ErrorCode.PLANS_BUSY,
+                    "cannot plan a restore now: two other plans are in progress",
+                    "Nothing was changed.",
+                    "quorate restore plan -c %s --latest  # or try again shortly"
+                            .formatted(cluster));
+        }
+        try (var scope = BackupScope.openConfigured(app.stateDirectory(), app.open(cluster))) {
+            return planning.with(new RecoveryPlanner(app, scope.withIdentities(identities)));
+        } finally {
+            plans.release();
+        }
     }
 }

@@ -11,8 +11,8 @@ import java.util.Optional;
 ///
 /// @param point empty if the point cannot be restored
 /// @param problem why the point cannot be restored
-/// @param deletions the bursts of deletions that were found, largest first; the plan is for the
-///   revision before the largest
+/// @param deletions the bursts of deletions that stand out from the steady rate, largest first; the
+///   plan is for the revision before the earliest, which may be too small to be listed
 /// @param commands the recommended command first
 /// @param notes complete sentences
 public record RecoveryPlan(
@@ -29,6 +29,7 @@ public record RecoveryPlan(
     /// @param estimateSeconds the expected time to restore the whole cluster
     /// @param measured false if the estimate is a guess, because no similar restore has run
     /// @param loss describes the changes that a restore of the whole cluster would lose
+    /// @param explanation sentences that say how the target was resolved to the revision
     public record Point(
             String lineage,
             long revision,
@@ -37,7 +38,8 @@ public record RecoveryPlan(
             long bytes,
             Duration estimateSeconds,
             boolean measured,
-            String loss) {}
+            String loss,
+            List<String> explanation) {}
 
     /// A command that runs as printed, except that `FILE` stands for the operator's age identity.
     public record Command(String description, String command) {}

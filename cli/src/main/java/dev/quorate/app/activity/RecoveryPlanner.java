@@ -1,8 +1,9 @@
 package dev.quorate.app.activity;
 
+import static dev.quorate.app.ProgressListener.NONE;
+
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.ProgressListener;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.activity.RecoveryPlan.Command;
 import dev.quorate.app.backup.BackupScope;
@@ -32,7 +33,11 @@ final class RecoveryPlanner {
     /// The default of `backup find`.
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(10);
 
-    private static final int BURSTS_MAX = 5;
+    private static final int BURSTS_MAX = 10;
+    private static final int BASELINE_MINUTES = 5;
+
+    /// The longest pause within an incident. Kubernetes deletes pods after a grace period of 30s.
+    private static final Duration INCIDENT_PAUSE = Duration.ofSeconds(40);
 
     /// Limits how much of the archive one request reads on each side of a spike.
     private static final int SPIKE_MINUTES_MAX = 30;
@@ -68,14 +73,8 @@ final class RecoveryPlanner {
             return at(from);
         }
         var spike = peak.get();
-        var around =
-                file
-                        .read(
-                                spike.number() - SPIKE_MINUTES_MAX,
-                                spike.number() + SPIKE_MINUTES_MAX)
-                        .stream()
-                        .filter(minute -> minute.lineage().equals(spike.lineage()))
-                        .toList();
+        long at = spike.number();
+        var around = file.read(at - SPIKE_MINUTES_MAX, at + SPIKE_MINUTES_MAX);
         var first = edge(around.reversed(), spike);
         if (!identity.isEmpty() && !scope.identities().any()) {
             notes.add(
@@ -83,70 +82,102 @@ final class RecoveryPlanner {
                             + " cannot be shown. The plan is for a revision shortly before the"
                             + " deletions.");
         } else {
-            search(spike, first.firstRevision(), edge(around, spike).lastRevision());
+            var baseline = file.read(first.number() - BASELINE_MINUTES, first.number() - 1);
+            deletions = search(spike, baseline, first, edge(around, spike));
         }
         if (spike.late() > 0) {
             notes.add(
                     "The archiver caught up on changes in this minute, so the keys may have been"
                             + " deleted earlier.");
         }
-        long revision = first.firstRevision() - 1;
-        if (deletions.isEmpty()) {
+        var earliest = deletions.stream().mapToLong(DeletionBurst::revisionBefore).min();
+        long revision = earliest.orElse(first.firstRevision() - 1);
+        int omitted = deletions.size() - BURSTS_MAX;
+        deletions = deletions.stream().limit(BURSTS_MAX).toList();
+        deletions.forEach(this::addKeysCommand);
+        if (omitted > 0) {
+            notes.add(Text.count(omitted, "smaller burst") + " of deletions not shown.");
+        }
+        if (deletions.isEmpty() || omitted > 0) {
             commands.add(
                     new Command(
                             "Find the deleted keys and the command that restores them",
                             "quorate backup find -c %s --deleted '' --from-revision %d%s"
-                                    .formatted(scope.name(), first.firstRevision(), identity)));
-        } else {
-            revision = deletions.getFirst().revisionBefore();
-            // Keys that survived may have changed since. Without the option, they would be
-            // conflicts.
-            commands.add(
-                    new Command(
-                            "Restore the deleted keys into the running cluster; existing keys are"
-                                    + " not changed",
-                            deletions.getFirst().restoreKeys() + " --on-conflict skip"));
+                                    .formatted(scope.name(), revision + 1, identity)));
         }
         return plan(
                 new RestoreTarget.Revision(
                         Math.max(1, revision), Optional.of(new LineageId(spike.lineage()))));
     }
 
-    /// Follows a spike in the order of the list, and returns the first minute that is clearly
-    /// quieter. That minute is included because a burst may have only a few deletions in it.
-    private static Minute edge(List<Minute> minutes, Minute spike) {
-        var onward =
-                minutes.stream().dropWhile(minute -> minute.number() != spike.number()).toList();
+    private void addKeysCommand(DeletionBurst burst) {
+        var keys = burst.prefix().isEmpty() ? "the whole keyspace" : burst.prefix();
+        if (burst.prefix().isEmpty()) {
+            notes.add("The keys have no common prefix, so one command covers the whole keyspace.");
+        }
+        var first =
+                "Restore all missing keys in %s into the running cluster, without leases. This"
+                        + " includes keys that have since expired or been deleted on purpose."
+                        + " Existing keys are not changed";
+        var description = (commands.isEmpty() ? first : "Do the same for %s").formatted(keys);
+        // Keys that survived may have changed since. Without the option, they would be conflicts.
+        commands.add(new Command(description, burst.restoreKeys() + " --on-conflict skip"));
+    }
+
+    /// Follows a spike in the order of the list, and returns the first minute that is close to the
+    /// steady rate. That minute is included because a burst may have only a few deletions in it.
+    static Minute edge(List<Minute> minutes, Minute spike) {
+        var sorted = minutes.stream().map(Minute::deletes).sorted().toList();
+        long steady = sorted.get((sorted.size() - 1) / 2);
+        long limit = steady + (spike.deletes() - steady) / 10;
         var edge = spike;
-        for (var next : onward) {
-            if (edge.deletes() * 10 <= spike.deletes()
-                    || Math.abs(next.number() - edge.number()) > 1) {
-                break;
-            }
-            edge = next.deletes() > 0 ? next : edge;
+        for (var next : minutes.stream().dropWhile(m -> m.number() != spike.number()).toList()) {
+            boolean open = edge.number() == spike.number() || edge.deletes() > limit;
+            boolean adjacent = Math.abs(next.number() - edge.number()) == 1;
+            edge = open && adjacent && counts(next, spike) ? next : edge;
         }
         return edge;
     }
 
-    private void search(Minute spike, long first, long last)
+    private static boolean counts(Minute minute, Minute spike) {
+        return minute.deletes() > 0 && minute.lineage().equals(spike.lineage());
+    }
+
+    /// Returns the largest burst in the spike, the bursts that lead up to it without a long pause,
+    /// and the later bursts, largest first.
+    static List<DeletionBurst> incident(List<DeletionBurst> chronological, Minute spike) {
+        var bySize = Comparator.comparingLong(DeletionBurst::keys);
+        var bursts = new ArrayList<>(chronological);
+        bursts.removeIf(burst -> !burst.lineage().equals(spike.lineage()));
+        var start =
+                bursts.stream()
+                        .filter(burst -> burst.firstRevision() <= spike.lastRevision())
+                        .filter(burst -> burst.lastRevision() >= spike.firstRevision())
+                        .max(bySize)
+                        .map(DeletionBurst::from)
+                        .orElse(Instant.MAX);
+        var incident = new ArrayList<DeletionBurst>();
+        for (var burst : bursts.reversed()) {
+            if (!burst.until().plus(INCIDENT_PAUSE).isBefore(start)) {
+                incident.addFirst(burst);
+                start = burst.from().isBefore(start) ? burst.from() : start;
+            }
+        }
+        return incident.stream().sorted(bySize.reversed()).toList();
+    }
+
+    private List<DeletionBurst> search(Minute spike, List<Minute> baseline, Minute from, Minute to)
             throws IOException, InterruptedException {
-        var query = HistoryQuery.of(KeyScope.all()).revisions(first, last);
-        var found =
-                new KeyHistoryService(scope)
-                        .findDeletions(
-                                query,
-                                new MassDeletionDetector(QUIET_PERIOD, 1, 1000),
-                                identity,
-                                ProgressListener.NONE);
-        deletions =
-                found.items().stream()
-                        .filter(burst ->
-                                burst.lineage().equals(spike.lineage())
-                                        && burst.firstRevision() <= spike.lastRevision()
-                                        && burst.lastRevision() >= spike.firstRevision())
-                        .sorted(Comparator.comparingLong(DeletionBurst::keys).reversed())
-                        .limit(BURSTS_MAX)
-                        .toList();
+        var ends = baseline.stream().map(each -> counts(each, spike) ? each.lastRevision() : 0);
+        var first = baseline.stream().filter(each -> counts(each, spike)).findFirst().orElse(from);
+        var all = HistoryQuery.of(KeyScope.all());
+        var query = all.revisions(first.firstRevision(), to.lastRevision());
+        var detector = new MassDeletionDetector(QUIET_PERIOD, 1, 10_000, ends.toList());
+        var found = new KeyHistoryService(scope).findDeletions(query, detector, identity, NONE);
+        var incident = incident(found.items(), spike);
+        if (incident.isEmpty()) {
+            notes.add("No deletions stand out from the steady rate. They may have begun earlier.");
+        }
         for (var gap : found.gaps()) {
             notes.add(
                     "Cannot search %s: %s."
@@ -161,6 +192,7 @@ final class RecoveryPlanner {
                 .isPresent()) {
             notes.add("The latest changes are not archived yet and were not searched.");
         }
+        return incident;
     }
 
     private RecoveryPlan plan(RestoreTarget target) throws IOException, InterruptedException {
@@ -169,17 +201,9 @@ final class RecoveryPlanner {
                         app, scope, new TrustedSigners.Known(scope.trustedKey().orElseThrow()));
         return switch (service.outline(target)) {
             case RestorePreview.Unreachable unreachable -> {
-                unreachable
-                        .nearest()
-                        .before()
-                        .ifPresent(point ->
-                                addPlanCommand(
-                                        "Plan a restore of the nearest earlier point", point));
-                unreachable
-                        .nearest()
-                        .after()
-                        .ifPresent(point ->
-                                addPlanCommand("Plan a restore of the nearest later point", point));
+                var nearest = unreachable.nearest();
+                nearest.before().ifPresent(point -> addPlanCommand("nearest earlier point", point));
+                nearest.after().ifPresent(point -> addPlanCommand("nearest later point", point));
                 yield new RecoveryPlan(
                         Optional.empty(),
                         Optional.of(unreachable.problem()),
@@ -190,17 +214,12 @@ final class RecoveryPlanner {
             case RestorePreview.Reachable preview -> {
                 var point = preview.nearest().before().orElseThrow();
                 if (cluster.spec().onServers()) {
-                    addPlanCommand("Plan a restore of the whole cluster", point);
+                    addPlanCommand("whole cluster", point);
                 } else {
-                    commands.add(
-                            new Command(
-                                    "Restore the whole cluster as a new cluster on this machine",
-                                    command("run", point)
-                                            + " --as %s --local %d"
-                                                    .formatted(
-                                                            service.freeName(),
-                                                            cluster.spec()
-                                                                    .membersForNewCluster())));
+                    int members = cluster.spec().membersForNewCluster();
+                    var options = " --as %s --local %d".formatted(service.freeName(), members);
+                    var text = "Restore the whole cluster as a new cluster on this machine";
+                    commands.add(new Command(text, command("run", point) + options));
                 }
                 notes.addAll(preview.plan().point().warnings());
                 yield new RecoveryPlan(
@@ -213,7 +232,8 @@ final class RecoveryPlanner {
                                         preview.bytes(),
                                         preview.estimateSeconds(),
                                         !preview.estimate().firstGuess(),
-                                        preview.lost().text())),
+                                        preview.lost().text(),
+                                        preview.explanation())),
                         Optional.empty(),
                         deletions,
                         commands,
@@ -222,8 +242,8 @@ final class RecoveryPlanner {
         };
     }
 
-    private void addPlanCommand(String description, RestorePreview.Point point) {
-        commands.add(new Command(description, command("plan", point)));
+    private void addPlanCommand(String target, RestorePreview.Point point) {
+        commands.add(new Command("Plan a restore of the " + target, command("plan", point)));
     }
 
     private String command(String verb, RestorePreview.Point point) {

@@ -16,6 +16,7 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 
 /// Finds deletions in the key history.
 @Command(
@@ -70,7 +71,7 @@ public final class BackupFindCommand extends RepositoryCommand {
         var query = range.query(keys, app().clock().instant(), spec.commandLine());
         var terminal = terminal();
         try (var scope = openForReading().withIdentities(identity.identities())) {
-            var detector = new MassDeletionDetector(quietPeriod, deletionsMin, limit);
+            var detector = new MassDeletionDetector(quietPeriod, deletionsMin, limit, List.of());
             var options =
                     ShellText.arguments(store.arguments())
                             + ShellText.arguments(identity.arguments());

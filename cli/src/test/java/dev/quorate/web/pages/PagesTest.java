@@ -166,6 +166,27 @@ class PagesTest {
     }
 
     @Test
+    void planExplainsHowTheTimeWasResolved() {
+        var point =
+                new RecoveryPlan.Point(
+                        "l",
+                        7,
+                        Optional.empty(),
+                        "b1",
+                        1,
+                        Duration.ZERO,
+                        false,
+                        "none",
+                        List.of("Noon resolves to revision 7."));
+        var plan =
+                new RecoveryPlan(
+                        Optional.of(point), Optional.empty(), List.of(), List.of(), List.of());
+
+        assertThat(render("plan", Map.of("plan", plan, "now", NOW)))
+                .contains("Noon resolves to revision 7.");
+    }
+
+    @Test
     void unobservedMinutesAreNotDrawnAsZero() {
         var lane = chart(3, 1, i -> i == 0 ? Optional.empty() : writes(i == 1 ? 0 : 150, 0)).puts();
 

@@ -1,0 +1,101 @@
+package dev.quorate.app.activity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.app.activity.MinuteFile.Minute;
+import dev.quorate.app.backup.DeletionBurst;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.cli.Shell;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+
+/// In these tests, a revision is also the second in which it was committed.
+class RecoveryPlannerTest {
+    private static Minute minute(int number, long deletes) {
+        return new Minute(number, true, 0, deletes, 0, "l", number * 60L, number * 60L + 59, 0, 0);
+    }
+
+    private static DeletionBurst burst(String prefix, long keys, long first, long last) {
+        return new DeletionBurst(
+                "l",
+                prefix,
+                "",
+                keys,
+                first,
+                last,
+                first - 1,
+                Instant.ofEpochSecond(first),
+                Instant.ofEpochSecond(last),
+                true,
+                "",
+                "");
+    }
+
+    /// Returns the first and last minute of the spike at minute 30.
+    private static List<Long> edges(IntUnaryOperator deletes) {
+        var minutes =
+                IntStream.rangeClosed(0, 60)
+                        .mapToObj(i -> minute(i, deletes.applyAsInt(i)))
+                        .toList();
+        return List.of(
+                RecoveryPlanner.edge(minutes.reversed(), minutes.get(30)).number(),
+                RecoveryPlanner.edge(minutes, minutes.get(30)).number());
+    }
+
+    @Test
+    void steadyDeletionsDoNotWidenASpike() {
+        assertThat(edges(i -> i == 30 ? 460 : 55 + i % 10)).containsExactly(29L, 31L);
+        assertThat(edges(i -> i < 25 ? 0 : i == 30 ? 460 : 60)).containsExactly(29L, 31L);
+        assertThat(edges(_ -> 60)).containsExactly(29L, 31L);
+    }
+
+    @Test
+    void followsASpikeThatLastsSeveralMinutes() {
+        assertThat(edges(i -> i >= 20 && i <= 33 ? 460 : 60)).containsExactly(19L, 34L);
+        assertThat(edges(i -> i >= 20 && i <= 33 ? 400 : 0)).containsExactly(20L, 33L);
+    }
+
+    @Test
+    void incidentIncludesTheBurstsThatLeadUpToTheLargest() {
+        var bursts =
+                List.of(
+                        burst("unrelated", 900, 60, 61),
+                        burst("secrets", 5, 110, 111),
+                        burst("deployments", 2, 130, 131),
+                        burst("pods", 400, 161, 170),
+                        burst("namespaces", 1, 185, 185));
+
+        assertThat(RecoveryPlanner.incident(bursts, minute(2, 402)))
+                .extracting(DeletionBurst::prefix)
+                .containsExactly("pods", "secrets", "deployments", "namespaces");
+        assertThat(RecoveryPlanner.incident(bursts, minute(4, 60))).isEmpty();
+    }
+
+    @Test
+    void refusesAThirdPlanUntilAnotherHasEnded(@TempDir Path home) throws Exception {
+        var shell = new Shell(home);
+        shell.register("dev");
+        var activity = new ActivityService(shell.environment().app(), AgeIdentities.NONE);
+        var plan =
+                new RecoveryPlan(
+                        Optional.empty(), Optional.empty(), List.of(), List.of(), List.of());
+
+        assertThatThrownBy(() ->
+                        activity.plan(
+                                "dev",
+                                _ ->
+                                        activity.plan(
+                                                "dev", _ -> activity.planAt("dev", Instant.EPOCH))))
+                .hasMessageContaining("two other plans are in progress");
+        assertThat(activity.plan("dev", _ -> activity.plan("dev", _ -> plan))).isSameAs(plan);
+    }
+}
