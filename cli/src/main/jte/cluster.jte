@@ -48,7 +48,7 @@
               <tr>
                 <td class="name"><strong>${member.label()}</strong></td>
                 <td>@template.state(Mark.of(member.state()), member.state().name().toLowerCase(Locale.ROOT))</td>
-                <td data-label="Role">${member.role().orElse("-")}</td>
+                <td data-label="Role">${member.knownRole().orElse("-")}</td>
                 <td data-label="Zone">${status.spec().host(member.host()).map(host -> host.zone()).filter(zone -> !zone.isEmpty()).orElse("-")}</td>
                 <td data-label="Endpoint" class="double">${member.clientUrl().orElse("-")}</td>
                 <td data-label="Version">${member.version().orElse("-")}</td>

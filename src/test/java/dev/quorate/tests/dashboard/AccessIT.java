@@ -126,6 +126,7 @@ class AccessIT {
         await("an active daemon")
                 .atMost(Duration.ofMinutes(2))
                 .until(() -> daemon.errors().contains("daemon is active"));
+        assertThat(daemon.errors()).containsPattern("(?m)^\\S+Z INFO  daemon started");
         return daemon;
     }
 

@@ -12,6 +12,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /// Keeps a cluster's backup results and timeline current, including backups and drills that an
@@ -35,7 +36,8 @@ public final class BackupResultRecorder {
         this.clock = clock;
     }
 
-    /// Does nothing unless a job, backup, drill or scan has finished since the last call.
+    /// Does nothing unless a job, backup, drill or scan has finished since the last call, or a new
+    /// minute has begun, so that a failed scan is retried.
     public void record() throws InterruptedException {
         try {
             var backup = LatestBackup.read(state).map(LatestBackup::storedAt);
@@ -47,7 +49,8 @@ public final class BackupResultRecorder {
                             backup,
                             drill,
                             new ScheduleRecords(state).stamp(),
-                            FileStamp.of(listing.path()));
+                            FileStamp.of(listing.path()),
+                            clock.instant().truncatedTo(ChronoUnit.MINUTES));
             if (current.equals(seen)) {
                 return;
             }

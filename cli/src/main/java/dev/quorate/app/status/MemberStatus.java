@@ -188,6 +188,11 @@ public record MemberStatus(
         return version.isPresent();
     }
 
+    /// Returns the role, unless it is a guess: a voter that does not respond may be the leader.
+    public Optional<String> knownRole() {
+        return role.filter(each -> responded() || each.equals("learner"));
+    }
+
     /// Returns whether the member may be healthy, and only did not answer this machine in time.
     boolean late() {
         return state == State.UNREACHABLE || state == State.SLOW;

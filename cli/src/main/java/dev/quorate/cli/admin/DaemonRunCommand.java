@@ -57,9 +57,10 @@ public final class DaemonRunCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        // This comes first, because the first logger that is created decides the log format.
+        DaemonLog.configure(logFormat, spec.findOption("--verbose").<Boolean>getValue());
         var identities = identity.identities();
         var certificate = server.certificate();
-        DaemonLog.configure(logFormat, spec.findOption("--verbose").<Boolean>getValue());
         var terminal = terminal();
         var home = app().stateDirectory();
         ClusterReconciler.Binaries binaries = version -> app().binaries(version, terminal);

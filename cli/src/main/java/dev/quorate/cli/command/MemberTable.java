@@ -49,7 +49,7 @@ public final class MemberTable {
         return List.of(
                 member.label(),
                 cell(member.clientUrl().map(url -> url.replaceFirst("^https?://", ""))),
-                cell(member.role().filter(role -> member.responded() || role.equals("learner"))),
+                cell(member.knownRole()),
                 member.state() == MemberStatus.State.CRASHED
                         ? "down"
                         : member.state().name().toLowerCase(Locale.ROOT),

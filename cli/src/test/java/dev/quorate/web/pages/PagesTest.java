@@ -125,7 +125,8 @@ class PagesTest {
                         "prod UNKNOWN",
                         "Quorum unknown",
                         "Database unknown",
-                        "no space left on device");
+                        "no space left on device")
+                .doesNotContain("follower");
         assertThat(html)
                 .contains("<code>quorate member logs prod-1 -c prod</code>")
                 .doesNotContain("<script>");
