@@ -14,9 +14,11 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.json.RecordLog;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.restore.drill.LatestDrill;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +30,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// Tests the cached listing of a repository and the daily results that are derived from it.
 class BackupResultsTest {
@@ -133,6 +138,32 @@ class BackupResultsTest {
 
         BackupResults.update(state, day(40));
         assertThat(BackupResults.read(state).days()).isEmpty();
+    }
+
+    @Test
+    void retriesFailedScanInTheNextMinute(@TempDir Path root) throws Exception {
+        var state = StateDirectory.open(root).clusterDirectory("dev");
+        new RecordFile<>(state.directory().resolve("records/last-drill.json"), LatestDrill.class)
+                .createDirectory()
+                .write(
+                        new LatestDrill(
+                                1, day(0), Optional.empty(), 1, Map.of(), Optional.empty(), 1));
+        var now = new AtomicReference<>(day(1));
+        var scans = new AtomicInteger();
+        var recorder =
+                new BackupResultRecorder(
+                        state,
+                        () -> {
+                            scans.incrementAndGet();
+                            throw new IOException("connection refused");
+                        },
+                        now::get);
+        recorder.record();
+        recorder.record();
+        assertThat(scans).hasValue(1);
+        now.set(day(1).plusSeconds(60));
+        recorder.record();
+        assertThat(scans).hasValue(2);
     }
 
     private static JobRun run(String kind, int day, String result) {
