@@ -30,7 +30,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 
 /// An external cluster that is adopted as `prod`, with a directory store.
-final class AdoptedCluster {
+public final class AdoptedCluster {
     private static final JsonMapper JSON = new JsonMapper();
 
     private final Quorate quorate;
@@ -39,7 +39,7 @@ final class AdoptedCluster {
     private final int metricsPort = Ports.free();
 
     /// Adopts the cluster through its first member only, and makes the archiver flush every second.
-    AdoptedCluster(Quorate quorate, ExternalEtcd etcd, Path directory) throws IOException {
+    public AdoptedCluster(Quorate quorate, ExternalEtcd etcd, Path directory) throws IOException {
         this.quorate = quorate;
         this.etcd = etcd;
         this.directory = directory;
@@ -70,7 +70,7 @@ final class AdoptedCluster {
     }
 
     /// Starts the daemon and waits until it archives.
-    RunningCommand startDaemon() throws IOException {
+    public RunningCommand startDaemon() throws IOException {
         var daemon = quorate.start("daemon", "run", "--listen", "127.0.0.1:" + metricsPort);
         await(
                 "the archiver to stream",
@@ -105,12 +105,12 @@ final class AdoptedCluster {
         return status("-o", "json").json().path("lineage").asString();
     }
 
-    JsonNode window() {
+    public JsonNode window() {
         return quorate.run("backup", "window", "-c", "prod", "-o", "json").json();
     }
 
     /// Writes a key and returns the revision.
-    long put(String key, String value) throws IOException, InterruptedException {
+    public long put(String key, String value) throws IOException, InterruptedException {
         return JSON.readTree(etcd.etcdctl("put", key, value, "-w", "json"))
                 .path("header")
                 .path("revision")
@@ -171,7 +171,7 @@ final class AdoptedCluster {
         return new String(Base64.getDecoder().decode(base64.asString()), UTF_8);
     }
 
-    static <T> T await(String what, Callable<T> value, Predicate<T> condition) {
+    public static <T> T await(String what, Callable<T> value, Predicate<T> condition) {
         return Awaitility.await(what)
                 .atMost(Duration.ofMinutes(2))
                 .pollInSameThread()
