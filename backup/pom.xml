@@ -32,6 +32,16 @@
             <groupId>com.exceptionfactory.jagged</groupId>
             <artifactId>jagged-x25519</artifactId>
         </dependency>
+        <!-- Reads the protobuf wire format of Kubernetes objects. -->
+        <dependency>
+            <groupId>com.google.protobuf</groupId>
+            <artifactId>protobuf-java</artifactId>
+        </dependency>
+        <!-- XSalsa20 and Poly1305, for Kubernetes values that are encrypted with secretbox. -->
+        <dependency>
+            <groupId>org.bouncycastle</groupId>
+            <artifactId>bcprov-jdk18on</artifactId>
+        </dependency>
         <dependency>
             <groupId>org.slf4j</groupId>
             <artifactId>slf4j-api</artifactId>

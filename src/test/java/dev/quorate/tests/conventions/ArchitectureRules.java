@@ -66,7 +66,10 @@ final class ArchitectureRules {
                     entry("io.etcd", List.of("manager.etcd.grpc")),
                     entry(
                             "com.google.protobuf",
-                            List.of("manager.etcd.grpc", "manager.etcd.proto")),
+                            List.of(
+                                    "manager.etcd.grpc",
+                                    "manager.etcd.proto",
+                                    "backup.kubernetes")),
                     entry(
                             "com.google.common",
                             List.of("manager.etcd.proto", "manager.release.install", "backup")),
@@ -79,7 +82,7 @@ final class ArchitectureRules {
                                     "backup.foreign")),
                     entry("software.amazon.awssdk", List.of("backup.store.s3")),
                     entry("org.apache.hc", List.of("backup.store.s3")),
-                    entry("org.bouncycastle", List.of("certs")),
+                    entry("org.bouncycastle", List.of("certs", "backup.kubernetes")),
                     entry("com.github.luben.zstd", List.of("backup")),
                     entry(
                             "com.exceptionfactory.jagged",

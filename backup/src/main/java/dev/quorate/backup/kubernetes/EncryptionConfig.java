@@ -1,0 +1,186 @@
+package dev.quorate.backup.kubernetes;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+
+import org.bouncycastle.crypto.engines.XSalsa20Engine;
+import org.bouncycastle.crypto.macs.Poly1305;
+import org.bouncycastle.crypto.params.KeyParameter;
+import org.bouncycastle.crypto.params.ParametersWithIV;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Pattern;
+
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.IvParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/// The keys of an API server's `EncryptionConfiguration`, which decrypt values that Kubernetes
+/// encrypted at rest (`k8s.io/apiserver/pkg/storage/value/encrypt`).
+public final class EncryptionConfig {
+    /// The configuration without keys.
+    public static final EncryptionConfig NONE = new EncryptionConfig(List.of());
+
+    private static final List<String> PROVIDERS = List.of("aescbc", "aesgcm", "secretbox");
+    private static final Pattern PREFIX = Pattern.compile("k8s:enc:([\\w-]+):v\\d+:([^:]+):");
+    private static final int PREFIX_BYTES_MAX = 512;
+
+    private final List<Key> keys;
+
+    private record Key(String provider, String name, SecretKeySpec secret) {}
+
+    private EncryptionConfig(List<Key> keys) {
+        this.keys = keys;
+    }
+
+    /// Reads the file that the API server's `--encryption-provider-config` names.
+    public static EncryptionConfig read(Path file) throws IOException {
+        JsonNode root;
+        try {
+            var text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+            root =
+                    ObjectDecoder.JSON.valueToTree(
+                            new Load(LoadSettings.builder().build()).loadFromString(text));
+        } catch (YamlEngineException | JacksonException malformed) {
+            // The parser's message quotes the input, which contains keys.
+            throw invalid(file, "it is not valid YAML");
+        }
+        if (!root.path("resources").isArray()) {
+            throw invalid(file, "it is not an EncryptionConfiguration");
+        }
+        var keys = new ArrayList<Key>();
+        for (var provider : PROVIDERS) {
+            for (var settings : root.findValues(provider)) {
+                for (var key : settings.path("keys")) {
+                    var name = key.path("name").asString("");
+                    try {
+                        var secret =
+                                Base64.getDecoder().decode(key.path("secret").asString("").strip());
+                        keys.add(new Key(provider, name, new SecretKeySpec(secret, "AES")));
+                    } catch (IllegalArgumentException malformed) {
+                        throw invalid(
+                                file,
+                                "the secret of %s key \"%s\" is empty or not base64"
+                                        .formatted(provider, name));
+                    }
+                }
+            }
+        }
+        return new EncryptionConfig(keys);
+    }
+
+    private static OperatorException invalid(Path file, String reason) {
+        return new OperatorException(
+                Failure.BAD_INPUT,
+                ErrorCode.KEY_FORMAT,
+                "cannot use --encryption-config %s: %s".formatted(file, reason),
+                "Nothing was changed.",
+                "pass the file that --encryption-provider-config of kube-apiserver names");
+    }
+
+    /// Returns the plaintext, or the value itself if it is not encrypted.
+    byte[] decrypt(byte[] etcdKey, byte[] value) throws UnreadableValueException {
+        var prefix =
+                PREFIX.matcher(
+                        new String(
+                                value,
+                                0,
+                                Math.min(value.length, PREFIX_BYTES_MAX),
+                                StandardCharsets.ISO_8859_1));
+        if (!prefix.lookingAt()) {
+            return value;
+        }
+        var provider = prefix.group(1);
+        var name =
+                new String(
+                        value, prefix.start(2), prefix.group(2).length(), StandardCharsets.UTF_8);
+        var encrypted = Text.printable("encrypted with %s key \"%s\"".formatted(provider, name));
+        if (!PROVIDERS.contains(provider)) {
+            throw new UnreadableValueException(encrypted + ", which only the API server can use");
+        }
+        // Different resources may have different keys with the same name.
+        var candidates =
+                keys.stream()
+                        .filter(key -> key.provider().equals(provider) && key.name().equals(name))
+                        .toList();
+        for (var key : candidates) {
+            try {
+                var plain =
+                        open(key, etcdKey, Arrays.copyOfRange(value, prefix.end(), value.length));
+                // aescbc is not authenticated, so a wrong key can yield valid padding.
+                if (ObjectDecoder.isEncodedObject(plain)) {
+                    return plain;
+                }
+            } catch (GeneralSecurityException | IllegalArgumentException wrongKeyOrLength) {
+                // Try the next key.
+            }
+        }
+        throw new UnreadableValueException(
+                encrypted
+                        + (candidates.isEmpty()
+                                ? "; pass an --encryption-config that has this key"
+                                : ", but the key of that name in --encryption-config does not"
+                                        + " decrypt it"));
+    }
+
+    private static byte[] open(Key key, byte[] etcdKey, byte[] data)
+            throws GeneralSecurityException {
+        if (key.provider().equals("secretbox")) {
+            return openSecretbox(key.secret().getEncoded(), data);
+        }
+        var gcm = key.provider().equals("aesgcm");
+        int nonce = gcm ? 12 : 16;
+        if (data.length < nonce + 16) {
+            throw new AEADBadTagException();
+        }
+        var cipher = Cipher.getInstance(gcm ? "AES/GCM/NoPadding" : "AES/CBC/PKCS5Padding");
+        if (gcm) {
+            cipher.init(
+                    Cipher.DECRYPT_MODE, key.secret(), new GCMParameterSpec(128, data, 0, nonce));
+            cipher.updateAAD(etcdKey);
+        } else {
+            cipher.init(Cipher.DECRYPT_MODE, key.secret(), new IvParameterSpec(data, 0, nonce));
+        }
+        return cipher.doFinal(data, nonce, data.length - nonce);
+    }
+
+    /// Opens NaCl's secretbox: a 24-byte nonce, a 16-byte tag and the ciphertext. The first 32
+    /// bytes of the key stream are the key of the tag.
+    private static byte[] openSecretbox(byte[] secret, byte[] data) throws AEADBadTagException {
+        var ciphertext = Arrays.copyOfRange(data, 40, data.length);
+        var stream = new XSalsa20Engine();
+        stream.init(false, new ParametersWithIV(new KeyParameter(secret), data, 0, 24));
+        var tagKey = new byte[32];
+        stream.processBytes(tagKey, 0, tagKey.length, tagKey, 0);
+        var mac = new Poly1305();
+        mac.init(new KeyParameter(tagKey));
+        mac.update(ciphertext, 0, ciphertext.length);
+        var tag = new byte[16];
+        mac.doFinal(tag, 0);
+        if (!MessageDigest.isEqual(tag, Arrays.copyOfRange(data, 24, 40))) {
+            throw new AEADBadTagException();
+        }
+        var plain = new byte[ciphertext.length];
+        stream.processBytes(ciphertext, 0, ciphertext.length, plain, 0);
+        return plain;
+    }
+}

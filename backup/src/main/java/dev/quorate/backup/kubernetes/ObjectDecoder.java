@@ -1,0 +1,68 @@
+package dev.quorate.backup.kubernetes;
+
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.cfg.JsonNodeFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+
+/// Decodes a stored value: protobuf for built-in kinds or JSON for custom resources, either of
+/// which may be encrypted at rest.
+public record ObjectDecoder(EncryptionConfig encryption) {
+    /// Keeps every digit of the numbers in a custom resource.
+    static final JsonMapper JSON =
+            JsonMapper.builder()
+                    .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                    .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+                    .build();
+
+    private static final byte[] PROTOBUF = {'k', '8', 's', 0};
+    private static final byte[] CBOR = {(byte) 0xd9, (byte) 0xd9, (byte) 0xf7};
+
+    /// @param key the etcd key, which `aesgcm` authenticates with the value
+    public StoredObject decode(byte[] key, byte[] value) throws UnreadableValueException {
+        var plain = encryption.decrypt(key, value);
+        if (!isEncodedObject(plain)) {
+            throw new UnreadableValueException("the value is neither Kubernetes protobuf nor JSON");
+        }
+        if (startsWith(plain, CBOR)) {
+            throw new UnreadableValueException("the value is in CBOR, which Quorate cannot decode");
+        }
+        try {
+            return startsWith(plain, PROTOBUF)
+                    ? ProtobufDecoder.decode(
+                            Arrays.copyOfRange(plain, PROTOBUF.length, plain.length))
+                    : fromJson(plain);
+        } catch (IOException malformed) {
+            throw new UnreadableValueException("invalid protobuf: " + malformed.getMessage());
+        } catch (JacksonException malformed) {
+            // The parser's message quotes the input, which may be secret.
+            throw new UnreadableValueException("invalid JSON");
+        }
+    }
+
+    private static StoredObject fromJson(byte[] plain) throws UnreadableValueException {
+        if (!(JSON.readTree(plain) instanceof ObjectNode json)
+                || !json.path("kind").isString()
+                || !json.path("metadata").isObject()) {
+            throw new UnreadableValueException("the JSON value has no kind or no metadata");
+        }
+        DefinitionConverter.toV1(json);
+        return new StoredObject(json, List.of());
+    }
+
+    static boolean isEncodedObject(byte[] plain) {
+        return startsWith(plain, PROTOBUF)
+                || startsWith(plain, CBOR)
+                || startsWith(plain, new byte[] {'{'});
+    }
+
+    private static boolean startsWith(byte[] value, byte[] prefix) {
+        return value.length >= prefix.length
+                && Arrays.equals(value, 0, prefix.length, prefix, 0, prefix.length);
+    }
+}

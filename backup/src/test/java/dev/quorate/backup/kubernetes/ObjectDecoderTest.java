@@ -1,0 +1,230 @@
+package dev.quorate.backup.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+
+import dev.quorate.OperatorException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.zip.ZipInputStream;
+
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+class ObjectDecoderTest {
+    private static final ObjectDecoder PLAIN = new ObjectDecoder(EncryptionConfig.NONE);
+    private static final byte[] KEY = bytes("/registry/secrets/shop/db");
+
+    @TempDir Path directory;
+
+    /// The archive has the files from `testdata/HEAD` of k8s.io/api v0.37.4 (Apache-2.0), which set
+    /// every field of every kind.
+    @Test
+    void decodesEveryBuiltInKindAsKubernetesDoes() throws Exception {
+        var files = testdata();
+        var kinds = files.keySet().stream().filter(name -> name.endsWith(".pb")).toList();
+        assertThat(kinds).hasSizeGreaterThan(100);
+        for (var name : kinds) {
+            var decoded = PLAIN.decode(KEY, Objects.requireNonNull(files.get(name)));
+            assertThat(decoded.unknownFields()).as(name).isEmpty();
+            assertThat(decoded.json())
+                    .as(name)
+                    .isEqualTo(
+                            ObjectDecoder.JSON.readTree(files.get(name.replace(".pb", ".json"))));
+        }
+    }
+
+    @Test
+    void keepsZerosThatAreValuesAndReportsUnknownFields() throws Exception {
+        var zero = UnknownFieldSet.Field.newBuilder().addVarint(0).build();
+        // replicas, minReadySeconds and a field from the future
+        var spec =
+                UnknownFieldSet.newBuilder()
+                        .addField(1, zero)
+                        .addField(5, zero)
+                        .addField(99, zero)
+                        .build();
+
+        var decoded =
+                PLAIN.decode(KEY, envelope("apps/v1", "Deployment", field(2, spec.toByteString())));
+
+        assertThat(decoded.json().path("spec")).hasToString("{\"replicas\":0}");
+        assertThat(decoded.unknownFields()).containsExactly("spec.#99");
+    }
+
+    @Test
+    void namesWhyAValueIsUnreadable() {
+        assertUnreadable(
+                PLAIN,
+                envelope("example.com/v1", "Route", ByteString.EMPTY),
+                "no schema for kind Route");
+        assertUnreadable(
+                PLAIN,
+                bytes("k8s:enc:kms:v2:vault:data"),
+                "kms key \"vault\", which only the API server");
+        assertUnreadable(
+                PLAIN, bytes("k8s:enc:aescbc:v1:key1:data"), "pass an --encryption-config");
+        assertUnreadable(PLAIN, bytes("\u00d9\u00d9\u00f7"), "CBOR");
+        assertUnreadable(PLAIN, bytes("{\"a\": hunter2"), "invalid JSON");
+        assertUnreadable(PLAIN, bytes("{}"), "no kind");
+        assertUnreadable(PLAIN, new byte[0], "neither");
+    }
+
+    @Test
+    void corruptProtobufIsDecodedOrUnreadable() throws Exception {
+        var intact = Objects.requireNonNull(testdata().get("core.v1.Service.pb"));
+        int unreadable = 0;
+        for (int at = 0; at < intact.length; at++) {
+            var corrupt = intact.clone();
+            corrupt[at] ^= (byte) (1 << at % 8);
+            try {
+                var _ = PLAIN.decode(KEY, corrupt);
+            } catch (UnreadableValueException expected) {
+                unreadable++;
+            }
+        }
+        assertThat(unreadable).isPositive();
+    }
+
+    @Test
+    void aesgcmTriesEveryKeyOfTheNameAndAuthenticatesTheEtcdKey() throws Exception {
+        var secret = bytes("0123456789abcdef0123456789abcdef");
+        var cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        cipher.init(
+                Cipher.ENCRYPT_MODE,
+                new SecretKeySpec(secret, "AES"),
+                new GCMParameterSpec(128, bytes("twelve bytes")));
+        cipher.updateAAD(KEY);
+        var value =
+                bytes(
+                        "k8s:enc:aesgcm:v1:key1:twelve bytes"
+                                + new String(
+                                        cipher.doFinal(testdata().get("core.v1.Secret.pb")),
+                                        ISO_8859_1));
+        var decoder = decoder("aesgcm", new byte[32], secret);
+
+        assertThat(decoder.decode(KEY, value).kind()).isEqualTo("Secret");
+        assertThatThrownBy(() -> decoder.decode(bytes("/registry/secrets/shop/other"), value))
+                .hasMessageContaining("does not decrypt it");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"aescbc", "aesgcm", "secretbox"})
+    void truncatedCiphertextIsUnreadable(String provider) throws Exception {
+        var decoder = decoder(provider, new byte[32]);
+        var prefix = bytes("k8s:enc:%s:v1:key1:".formatted(provider));
+        for (int length = 0; length < 70; length++) {
+            assertUnreadable(
+                    decoder, Arrays.copyOf(prefix, prefix.length + length), "does not decrypt it");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'secret: [hunter2'",
+        "hunter2",
+        "''",
+        "'resources: [{providers: [{aescbc: {keys: [{name: a, secret: hunter2!}]}}]}]'"
+    })
+    void invalidConfigurationIsRefusedWithoutQuotingIt(String text) throws Exception {
+        var file = Files.writeString(directory.resolve("config"), text);
+        assertThatThrownBy(() -> EncryptionConfig.read(file))
+                .isInstanceOf(OperatorException.class)
+                .hasNoCause()
+                .hasMessageNotContaining("hunter2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/registry/pods/shop/web, pods/web in namespace shop",
+        "/registry/namespaces/shop, namespaces/shop",
+        "/registry/minions/node.example.com, nodes/node.example.com",
+        "/registry/services/specs/shop/web, services/web in namespace shop",
+        "/registry/services/endpoints/shop/web, endpoints/web in namespace shop",
+        "/registry/gateway.networking.k8s.io/gateways/shop/web,"
+                + " gateways.gateway.networking.k8s.io/web in namespace shop",
+        "/registry/example.com/ranges/all, ranges.example.com/all",
+        "/kubernetes.io/secrets/shop/db, secrets/db in namespace shop",
+        "/registry/masterleases/192.0.2.1,",
+        "/registry/ranges/serviceips,",
+        "/registry/health,",
+        "compact_rev_key,"
+    })
+    void parsesKeys(String key, String expected) {
+        assertThat(ObjectKey.parse(bytes(key)).map(ObjectKey::text).orElse(null))
+                .isEqualTo(expected);
+    }
+
+    private ObjectDecoder decoder(String provider, byte[]... secrets) throws IOException {
+        var text = new StringBuilder("resources:\n");
+        for (var secret : secrets) {
+            text.append(
+                    "- providers: [{%s: {keys: [{name: key1, secret: '%s'}]}}]\n"
+                            .formatted(provider, Base64.getEncoder().encodeToString(secret)));
+        }
+        return new ObjectDecoder(
+                EncryptionConfig.read(Files.writeString(directory.resolve("config"), text)));
+    }
+
+    private static void assertUnreadable(ObjectDecoder decoder, byte[] value, String reason) {
+        assertThatThrownBy(() -> decoder.decode(KEY, value))
+                .isInstanceOf(UnreadableValueException.class)
+                .hasMessageContaining(reason)
+                .hasMessageNotContaining("hunter2");
+    }
+
+    private static byte[] envelope(String apiVersion, String kind, ByteString object) {
+        var type =
+                field(1, ByteString.copyFromUtf8(apiVersion))
+                        .concat(field(2, ByteString.copyFromUtf8(kind)));
+        return ByteString.copyFromUtf8("k8s\0")
+                .concat(field(1, type))
+                .concat(field(2, object))
+                .toByteArray();
+    }
+
+    private static ByteString field(int number, ByteString value) {
+        return UnknownFieldSet.newBuilder()
+                .addField(
+                        number,
+                        UnknownFieldSet.Field.newBuilder().addLengthDelimited(value).build())
+                .build()
+                .toByteString();
+    }
+
+    private static Map<String, byte[]> testdata() throws IOException {
+        var files = new TreeMap<String, byte[]>();
+        try (var zip =
+                new ZipInputStream(
+                        Objects.requireNonNull(
+                                ObjectDecoderTest.class.getResourceAsStream(
+                                        "k8s-api-testdata.zip")))) {
+            for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                files.put(entry.getName(), zip.readAllBytes());
+            }
+        }
+        return files;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(ISO_8859_1);
+    }
+}
