@@ -159,6 +159,7 @@ public enum ErrorCode {
     NO_SUCH_DELETE,
     NO_SUCH_HOST,
     NO_SUCH_MEMBER,
+    NO_SUCH_OBJECT,
     NO_SUCH_OPERATION,
     NO_SUCH_PATH,
     NO_SUCH_SCHEDULE,

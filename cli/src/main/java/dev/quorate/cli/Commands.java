@@ -58,6 +58,11 @@ import dev.quorate.cli.demo.DemoCommand;
 import dev.quorate.cli.host.HostCheckCommand;
 import dev.quorate.cli.host.HostCommand;
 import dev.quorate.cli.host.HostTrustCommand;
+import dev.quorate.cli.kube.KubeCommand;
+import dev.quorate.cli.kube.KubeDiffCommand;
+import dev.quorate.cli.kube.KubeGetCommand;
+import dev.quorate.cli.kube.KubeHistoryCommand;
+import dev.quorate.cli.kube.KubeListCommand;
 import dev.quorate.cli.maintenance.ClusterDefragCommand;
 import dev.quorate.cli.maintenance.ClusterLoadTestCommand;
 import dev.quorate.cli.maintenance.ClusterUpgradeCommand;
@@ -122,6 +127,7 @@ final class Commands {
                     backup(),
                     restore(),
                     snapshot(),
+                    kube(),
                     dr(),
                     certs(),
                     daemon(),
@@ -228,6 +234,16 @@ final class Commands {
                 SnapshotCommand::new,
                 new Verb("verify", SnapshotVerifyCommand::new),
                 new Verb("show", SnapshotShowCommand::new));
+    }
+
+    private static Noun kube() {
+        return new Noun(
+                "kube",
+                KubeCommand::new,
+                new Verb("list", KubeListCommand::new),
+                new Verb("get", KubeGetCommand::new),
+                new Verb("history", KubeHistoryCommand::new),
+                new Verb("diff", KubeDiffCommand::new));
     }
 
     private static Noun dr() {

@@ -89,7 +89,9 @@ final class HelpLayout {
                     "quorate",
                             List.of(
                                     new Group("Clusters", "cluster member host certs etcdctl"),
-                                    new Group("Backup and restore", "backup restore snapshot dr"),
+                                    new Group(
+                                            "Backup and restore",
+                                            "backup restore snapshot kube dr"),
                                     new Group("Operations", "daemon ui ops doctor etcd"),
                                     new Group("Help and setup", "demo completion version")),
                     "quorate cluster",

@@ -26,6 +26,11 @@ final class ProtobufSchema {
         return Optional.ofNullable(MESSAGES.get(message));
     }
 
+    /// Returns whether an API group, such as `apps`, is built in.
+    static boolean hasGroup(String group) {
+        return MESSAGES.keySet().stream().anyMatch(message -> message.startsWith(group + "/"));
+    }
+
     private static Map<String, Map<Integer, Field>> load() {
         try (var in =
                 Objects.requireNonNull(ProtobufSchema.class.getResourceAsStream("schema.txt"))) {

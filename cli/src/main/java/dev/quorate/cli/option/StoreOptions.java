@@ -19,7 +19,8 @@ import java.util.regex.Pattern;
 public final class StoreOptions {
     /// Matches commands that accept these options. Schedule commands always use the spec's store.
     private static final Pattern COMMAND =
-            Pattern.compile("quorate (?:backup (?!schedule)|restore |dr )[^;:#\\n]*?-c [a-z0-9-]+");
+            Pattern.compile(
+                    "quorate (?:backup (?!schedule)|restore |kube |dr )[^;:#\\n]*?-c [a-z0-9-]+");
 
     @Option(
             names = "--store",

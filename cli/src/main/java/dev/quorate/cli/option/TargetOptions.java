@@ -67,7 +67,7 @@ public class TargetOptions {
     public RestoreTarget target(
             Optional<String> deletedBefore, Instant now, CommandLine commandLine) {
         if (revision != null) {
-            return revision(revision, commandLine);
+            return revision("--to-revision", revision, commandLine);
         }
         if (time != null) {
             return timed("--to-time", time, now, commandLine);
@@ -86,13 +86,14 @@ public class TargetOptions {
                 : new RestoreTarget.Snapshot(snapshot);
     }
 
-    private static RestoreTarget.Revision revision(String text, CommandLine commandLine) {
+    /// Parses `R` or `LINEAGE@R`.
+    public static RestoreTarget.Revision revision(
+            String option, String text, CommandLine commandLine) {
         var form = REVISION.matcher(text);
         if (!form.matches()) {
             throw new ParameterException(
                     commandLine,
-                    "--to-revision: invalid revision '%s': expected R or LINEAGE@R"
-                            .formatted(text));
+                    "%s: invalid revision '%s': expected R or LINEAGE@R".formatted(option, text));
         }
         try {
             long number = Long.parseLong(form.group(2));
@@ -102,12 +103,13 @@ public class TargetOptions {
             }
         } catch (NumberFormatException tooLarge) {
             throw new ParameterException(
-                    commandLine, "--to-revision: revision is too large: " + text, tooLarge);
+                    commandLine, option + ": revision is too large: " + text, tooLarge);
         }
-        throw new ParameterException(commandLine, "--to-revision: the revision must be at least 1");
+        throw new ParameterException(commandLine, option + ": the revision must be at least 1");
     }
 
-    private static RestoreTarget.Time timed(
+    /// Parses an absolute or relative time.
+    public static RestoreTarget.Time timed(
             String option, String text, Instant now, CommandLine commandLine) {
         return new RestoreTarget.Time(time(option, text, now, commandLine), text);
     }

@@ -1,0 +1,298 @@
+package dev.quorate.app.kube;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.KeyHistoryService;
+import dev.quorate.app.kube.ObjectReport.Difference;
+import dev.quorate.app.kube.ObjectReport.Listed;
+import dev.quorate.app.kube.ObjectReport.Version;
+import dev.quorate.backup.inspect.HistoryQuery;
+import dev.quorate.backup.inspect.HistoryVisitor;
+import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.inspect.RevisionRange;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.inspect.Timeline.LineageHistory;
+import dev.quorate.backup.kubernetes.LabelSelector;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectFilter;
+import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.StoredObject;
+import dev.quorate.backup.kubernetes.UnreadableValueException;
+import dev.quorate.io.Sha256;
+import dev.quorate.restore.keys.BackupKey;
+import dev.quorate.restore.keys.BackupKeys;
+
+import tools.jackson.databind.node.ObjectNode;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+
+/// Reads backups as Kubernetes objects, without an API server. An unreadable value becomes a
+/// warning and does not affect other objects.
+///
+/// @param sourceOptions the options that select the backups, for suggested commands; empty or
+///   starting with a space
+public record ObjectService(
+        ObjectDecoder decoder,
+        ObjectPresenter presenter,
+        ObjectFilter filter,
+        String sourceOptions) {
+    private static final Comparator<ObjectKey> ORDER =
+            Comparator.comparing(ObjectKey::namespace)
+                    .thenComparing(ObjectKey::qualifiedResource)
+                    .thenComparing(ObjectKey::name);
+
+    /// Lists the objects. One that is unreadable is included, because its labels are unknown.
+    public ObjectReport<Listed> list(BackupKeys keys, LabelSelector labels)
+            throws IOException, InterruptedException {
+        var items = new ArrayList<Listed>();
+        var warnings = new LinkedHashSet<String>();
+        forEach(
+                keys,
+                (key, stored) -> {
+                    try {
+                        var object = decoder.decode(stored.key(), stored.value());
+                        var metadata = object.json().path("metadata");
+                        if (labels.matches(object)) {
+                            items.add(
+                                    new Listed(
+                                            key,
+                                            Optional.of(object.kind()),
+                                            stored.modRevision(),
+                                            metadata.path("creationTimestamp").stringValueOpt(),
+                                            metadata.hasNonNull("deletionTimestamp")));
+                        }
+                    } catch (UnreadableValueException unreadable) {
+                        warnings.add(cannotRead(key, unreadable));
+                        items.add(
+                                new Listed(
+                                        key,
+                                        Optional.empty(),
+                                        stored.modRevision(),
+                                        Optional.empty(),
+                                        false));
+                    }
+                });
+        items.sort(Comparator.comparing(Listed::key, ORDER));
+        return new ObjectReport<>(items, List.copyOf(warnings));
+    }
+
+    /// Returns the manifest of the one matching object, or no item if the object is unreadable.
+    public ObjectReport<ObjectNode> get(BackupKeys keys, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var found = new HashMap<ObjectKey, BackupKey>();
+        forEach(keys, found::put);
+        var key = single(found.keySet(), "at this point");
+        var stored = Objects.requireNonNull(found.get(key));
+        var warnings = new LinkedHashSet<String>();
+        var manifest =
+                decode(key, stored.key(), stored.value(), warnings)
+                        .map(object -> presenter.manifest(object, stored.modRevision()));
+        if (manifest.filter(presenter::masks).isPresent()) {
+            progress.note(
+                    "The data and annotations of the Secret are masked. Add --show-secrets to print"
+                            + " them.");
+        }
+        if (manifest.filter(json -> json.path("metadata").has("ownerReferences")).isPresent()) {
+            progress.note(
+                    "The object has ownerReferences. If its owners no longer exist, Kubernetes"
+                            + " deletes it after it is applied.");
+        }
+        return new ObjectReport<>(manifest.stream().toList(), List.copyOf(warnings));
+    }
+
+    /// Lists the writes of the one matching object, each compared with the previous version.
+    public ObjectReport<Version> history(
+            BackupScope scope, HistoryQuery query, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var history = new History();
+        new KeyHistoryService(scope)
+                .read(query.withValues(), history, progress)
+                .ifPresent(newest ->
+                        progress.note(
+                                "History ends at revision %d (%s)"
+                                        .formatted(newest.last(), Text.time(newest.notAfter()))));
+        // An object can exist without any write in the range, so no match is not an error.
+        var versions =
+                history.versions.isEmpty()
+                        ? List.<Version>of()
+                        : Objects.requireNonNull(
+                                history.versions.get(single(history.versions.keySet(), "")));
+        return new ObjectReport<>(versions, List.copyOf(history.warnings));
+    }
+
+    /// Compares two points. Only the values that differ are held in memory.
+    public ObjectReport<Difference> diff(BackupKeys from, BackupKeys to)
+            throws IOException, InterruptedException {
+        var digests = new HashMap<ObjectKey, byte[]>();
+        forEach(from, (key, stored) -> digests.put(key, digest(stored)));
+        var items = new ArrayList<Difference>();
+        var updated = new HashMap<ObjectKey, byte[]>();
+        forEach(
+                to,
+                (key, stored) -> {
+                    var earlier = digests.remove(key);
+                    if (earlier == null) {
+                        items.add(new Difference(key, "create", List.of()));
+                    } else if (!Arrays.equals(earlier, digest(stored))) {
+                        updated.put(key, stored.value());
+                    }
+                });
+        digests.keySet().forEach(key -> items.add(new Difference(key, "delete", List.of())));
+        var warnings = new LinkedHashSet<String>();
+        forEach(
+                from,
+                (key, stored) -> {
+                    var later = updated.get(key);
+                    if (later != null) {
+                        var before = decode(key, stored.key(), stored.value(), warnings);
+                        var after = decode(key, stored.key(), later, warnings);
+                        var changes =
+                                before.flatMap(
+                                        old -> after.map(object -> presenter.changes(old, object)));
+                        if (changes.isEmpty() || !changes.get().isEmpty()) {
+                            items.add(new Difference(key, "update", changes.orElse(List.of())));
+                        }
+                    }
+                });
+        items.sort(Comparator.comparing(Difference::key, ORDER));
+        return new ObjectReport<>(items, List.copyOf(warnings));
+    }
+
+    private static byte[] digest(BackupKey stored) {
+        return Sha256.newDigest().digest(stored.value());
+    }
+
+    private void forEach(BackupKeys keys, BiConsumer<ObjectKey, BackupKey> visitor)
+            throws IOException, InterruptedException {
+        keys.forEach(stored ->
+                ObjectKey.parse(stored.key())
+                        .filter(filter::matches)
+                        .ifPresent(key -> visitor.accept(key, stored)));
+    }
+
+    private Optional<StoredObject> decode(
+            ObjectKey key, byte[] etcdKey, byte[] value, Set<String> warnings) {
+        try {
+            var object = decoder.decode(etcdKey, value);
+            if (!object.unknownFields().isEmpty()) {
+                warnings.add(
+                        "%s has fields that this version of Quorate cannot show: %s"
+                                .formatted(
+                                        key.text(),
+                                        Text.printable(
+                                                String.join(
+                                                        ", ",
+                                                        new LinkedHashSet<>(
+                                                                object.unknownFields())))));
+            }
+            return Optional.of(object);
+        } catch (UnreadableValueException unreadable) {
+            warnings.add(cannotRead(key, unreadable));
+            return Optional.empty();
+        }
+    }
+
+    private static String cannotRead(ObjectKey key, UnreadableValueException cause) {
+        return "cannot read %s: %s".formatted(key.text(), cause.reason());
+    }
+
+    /// Like kubectl, prefers a built-in kind to a custom resource with the same name.
+    private ObjectKey single(Collection<ObjectKey> found, String when) {
+        var builtIn = found.stream().filter(key -> key.group().isEmpty()).toList();
+        var keys = (builtIn.isEmpty() ? found : builtIn).stream().sorted(ORDER).toList();
+        if (keys.isEmpty()) {
+            var namespace =
+                    filter.namespace().isEmpty()
+                            ? ""
+                            : " -n " + ShellText.quoted(filter.namespace());
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.NO_SUCH_OBJECT,
+                    "%s does not exist %s".formatted(filter.text(), when),
+                    "Nothing was changed.",
+                    "quorate kube history %s%s%s  # shows when it existed"
+                            .formatted(
+                                    ShellText.quoted(filter.kind() + "/" + filter.name()),
+                                    namespace,
+                                    sourceOptions));
+        }
+        if (keys.size() > 1) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.USAGE,
+                    "%s matches %d objects, such as %s and %s"
+                            .formatted(
+                                    filter.text(),
+                                    keys.size(),
+                                    keys.get(0).text(),
+                                    keys.get(1).text()),
+                    "Nothing was changed.",
+                    "add -n NAMESPACE, or write the kind as KIND.GROUP");
+        }
+        return keys.getFirst();
+    }
+
+    private final class History implements HistoryVisitor {
+        private final Map<ObjectKey, List<Version>> versions = new HashMap<>();
+        private final Map<ObjectKey, StoredObject> previous = new HashMap<>();
+        private final Set<String> warnings = new LinkedHashSet<>();
+
+        @Override
+        public void startLineage(LineageHistory lineage) {
+            previous.clear();
+        }
+
+        @Override
+        public void change(KeyEvent event) {
+            ObjectKey.parse(event.key()).filter(filter::matches).ifPresent(key -> add(key, event));
+        }
+
+        private void add(ObjectKey key, KeyEvent event) {
+            var before = Optional.ofNullable(previous.remove(key));
+            var after =
+                    event.kind() == KeyEvent.Kind.DELETED
+                            ? Optional.<StoredObject>empty()
+                            : decode(key, event.key(), event.value(), warnings);
+            after.ifPresent(object -> previous.put(key, object));
+            var op =
+                    switch (event.kind()) {
+                        case CREATED -> "create";
+                        case CHANGED -> "update";
+                        case DELETED -> "delete";
+                    };
+            versions.computeIfAbsent(key, _ -> new ArrayList<>())
+                    .add(
+                            new Version(
+                                    event.lineage().text(),
+                                    event.revision(),
+                                    event.notAfter(),
+                                    event.timed(),
+                                    op,
+                                    before.flatMap(old ->
+                                            after.map(object -> presenter.changes(old, object)))));
+        }
+
+        @Override
+        public void missing(RevisionRange.Missing gap) {
+            warnings.add(
+                    "writes in revisions %d to %d may be missing: %s"
+                            .formatted(gap.first(), gap.last(), String.join("; ", gap.reasons())));
+        }
+    }
+}

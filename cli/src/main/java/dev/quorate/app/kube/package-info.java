@@ -1,0 +1,5 @@
+/// Application services that read backups as Kubernetes objects.
+@NullMarked
+package dev.quorate.app.kube;
+
+import org.jspecify.annotations.NullMarked;

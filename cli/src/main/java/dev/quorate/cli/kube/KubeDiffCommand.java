@@ -1,0 +1,134 @@
+package dev.quorate.cli.kube;
+
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.TargetOptions;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.restore.plan.RestoreTarget;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Implements `quorate kube diff`.
+@Command(
+        name = "diff",
+        description = {
+            "Compare Kubernetes objects between two points",
+            "Lists the objects that were created, updated or deleted between a --from option and"
+                + " the target, which is the latest restorable point by default. Exits with code 3"
+                + " if a changed value is unreadable or has unknown fields."
+        },
+        footer = {
+            "  quorate kube diff -c prod -n shop --from-time now-1h",
+            "  quorate kube diff deployment/web -c prod -n shop --from-revision 5120 --to-revision"
+                    + " 5300",
+            "  quorate kube diff --from-file monday.db --against-file tuesday.db"
+        })
+public final class KubeDiffCommand extends ObjectCommand {
+    @Parameters(
+            paramLabel = "KIND[/NAME]",
+            arity = "0..1",
+            description = KIND_HELP + ", optionally with a name (default: all objects).")
+    private @Nullable String objects;
+
+    @ArgGroup(exclusive = true, multiplicity = "1")
+    private Start start = new Start();
+
+    @ArgGroup(exclusive = true, multiplicity = "0..1")
+    private @Nullable End end;
+
+    @Mixin private FieldOptions fields;
+    @Mixin private TrustOption trust;
+    @Mixin private OutputOptions output;
+
+    static final class Start {
+        @Option(
+                names = "--from-revision",
+                paramLabel = "R",
+                description = "Start after revision R, or LINEAGE@R.")
+        private @Nullable String revision;
+
+        @Option(
+                names = "--from-time",
+                paramLabel = "TIME",
+                description = "Start at this time, written as for --to-time.")
+        private @Nullable String time;
+
+        @Option(
+                names = "--from-snapshot",
+                paramLabel = "ID",
+                description = "Start at the backup with this ID or ID prefix.")
+        private String snapshot = "";
+
+        @Option(
+                names = "--from-file",
+                paramLabel = "FILE",
+                description = "Start at a snapshot file of any tool.")
+        private @Nullable Path file;
+    }
+
+    static final class End extends TargetOptions {
+        @Option(
+                names = "--against-file",
+                paramLabel = "FILE",
+                description = "End at a snapshot file of any tool, instead of a backup.")
+        private @Nullable Path file;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var service = service(objects, fields.presenter());
+        var later = end();
+        var report =
+                withKeys(
+                        start(),
+                        trust,
+                        "From",
+                        from -> withKeys(later, trust, "To", to -> service.diff(from, to)));
+        terminal()
+                .print(
+                        report,
+                        output.format,
+                        _ -> {
+                            for (var item : report.items()) {
+                                terminal().data(item.op() + "  " + item.key().text());
+                                ObjectView.lines(item.changes(), output.format)
+                                        .forEach(line -> terminal().data("          " + line));
+                            }
+                            if (report.items().isEmpty()) {
+                                terminal().data("No differences found.");
+                            }
+                        });
+        return finish(report);
+    }
+
+    private RestoreTarget start() {
+        if (start.revision != null) {
+            return TargetOptions.revision("--from-revision", start.revision, spec.commandLine());
+        }
+        if (start.time != null) {
+            return TargetOptions.timed(
+                    "--from-time", start.time, app().clock().instant(), spec.commandLine());
+        }
+        return start.file != null
+                ? new RestoreTarget.File(start.file)
+                : new RestoreTarget.Snapshot(start.snapshot);
+    }
+
+    private RestoreTarget end() {
+        if (end == null) {
+            return new RestoreTarget.Latest();
+        }
+        return end.file != null
+                ? new RestoreTarget.File(end.file)
+                : end.target(Optional.empty(), app().clock().instant(), spec.commandLine());
+    }
+}

@@ -1,0 +1,69 @@
+package dev.quorate.cli.kube;
+
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.output.Documents;
+import dev.quorate.cli.output.Format;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+
+/// Implements `quorate kube get`.
+@Command(
+        name = "get",
+        description = {
+            "Print a Kubernetes object from a backup as YAML",
+            "Reads the latest restorable point unless a target is given. kubectl apply accepts the"
+                    + " output, except for a masked Secret. Exits with code 3 if the value is"
+                    + " unreadable or has unknown fields."
+        },
+        footer = {
+            "  quorate kube get deployment/web -c prod -n shop --to-time now-1h",
+            "  quorate kube get secret/db -c prod -n shop --encryption-config encryption.yaml"
+                    + " --show-secrets",
+            "  quorate kube get configmap/settings -n shop --from-file snapshot.db -o json"
+        })
+public final class KubeGetCommand extends ObjectCommand {
+    @Parameters(paramLabel = "KIND/NAME", description = KIND_HELP + ", and the object's name.")
+    private String object = "";
+
+    @ArgGroup(exclusive = true, multiplicity = "0..1")
+    private @Nullable Target target;
+
+    @Option(
+            names = {"-o", "--output"},
+            paramLabel = "FORMAT",
+            description = "Output format: yaml (default) or json.")
+    private Format format = Format.YAML;
+
+    @Mixin private FieldOptions fields;
+    @Mixin private TrustOption trust;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (!format.document()) {
+            throw usageError("-o must be yaml or json");
+        }
+        var service = service(requireName(object), fields.presenter());
+        var report =
+                withKeys(
+                        target(target),
+                        trust,
+                        "Object as of",
+                        keys -> service.get(keys, terminal()));
+        for (var manifest : report.items()) {
+            terminal()
+                    .data(
+                            format == Format.JSON
+                                    ? Documents.json(manifest)
+                                    : ObjectView.yaml(manifest));
+        }
+        return finish(report);
+    }
+}

@@ -1,0 +1,88 @@
+package dev.quorate.cli.kube;
+
+import dev.quorate.app.kube.ObjectPresenter;
+import dev.quorate.backup.kubernetes.LabelSelector;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.output.Table;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+
+/// Implements `quorate kube list`.
+@Command(
+        name = "list",
+        description = {
+            "List the Kubernetes objects in a backup",
+            "Reads the latest restorable point unless a target is given. Needs no API server. Exits"
+                    + " with code 3 if a value cannot be decoded or decrypted."
+        },
+        footer = {
+            "  quorate kube list -c prod -n shop --to-time now-1h",
+            "  quorate kube list deployments -c prod -l app=web",
+            "  quorate kube list secrets --from-file snapshot.db --encryption-config"
+                    + " encryption.yaml"
+        })
+public final class KubeListCommand extends ObjectCommand {
+    @Parameters(
+            paramLabel = "KIND",
+            arity = "0..1",
+            description = KIND_HELP + " (default: all kinds).")
+    private @Nullable String kind;
+
+    @Option(
+            names = {"-l", "--selector"},
+            paramLabel = "SELECTOR",
+            description = "Only objects with these labels, such as app=web,tier!=cache.")
+    private @Nullable String selector;
+
+    @ArgGroup(exclusive = true, multiplicity = "0..1")
+    private @Nullable Target target;
+
+    @Mixin private TrustOption trust;
+    @Mixin private OutputOptions output;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var labels = labels();
+        var service = service(kind, new ObjectPresenter(false, false));
+        var report =
+                withKeys(
+                        target(target), trust, "Objects as of", keys -> service.list(keys, labels));
+        terminal()
+                .print(
+                        report,
+                        output.format,
+                        _ -> {
+                            var table =
+                                    new Table("NAMESPACE", "NAME", "REVISION", "CREATED", "NOTE");
+                            for (var item : report.items()) {
+                                table.row(
+                                        item.key().namespace(),
+                                        item.key().qualifiedResource() + "/" + item.key().name(),
+                                        Long.toString(item.revision()),
+                                        item.created().orElse(""),
+                                        item.kind().isEmpty()
+                                                ? "unreadable"
+                                                : item.terminating() ? "terminating" : "");
+                            }
+                            terminal().data(table, "No objects found.");
+                        });
+        return finish(report);
+    }
+
+    private LabelSelector labels() {
+        try {
+            return selector == null ? LabelSelector.ALL : LabelSelector.parse(selector);
+        } catch (IllegalArgumentException malformed) {
+            throw usageError(String.valueOf(malformed.getMessage()));
+        }
+    }
+}

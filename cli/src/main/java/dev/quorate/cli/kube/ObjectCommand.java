@@ -1,0 +1,202 @@
+package dev.quorate.cli.kube;
+
+import dev.quorate.Text;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.SnapshotFileService;
+import dev.quorate.app.kube.ObjectPresenter;
+import dev.quorate.app.kube.ObjectReport;
+import dev.quorate.app.kube.ObjectService;
+import dev.quorate.app.restore.KeyRestoreService;
+import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.kubernetes.EncryptionConfig;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectFilter;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TargetOptions;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.TrustedSigners;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The base class of the commands that read Kubernetes objects from backups or from a snapshot
+/// file.
+abstract class ObjectCommand extends BaseCommand {
+    static final String KIND_HELP =
+            "A kind as for kubectl, such as deployment, deploy or widgets.example.com";
+
+    @Option(
+            names = {"-n", "--namespace"},
+            paramLabel = "NAMESPACE",
+            description = "Only objects in this namespace (default: all namespaces).")
+    private @Nullable String namespace;
+
+    @Option(
+            names = "--encryption-config",
+            paramLabel = "FILE",
+            description =
+                    "The API server's EncryptionConfiguration, to read values that are encrypted"
+                            + " with aescbc, aesgcm or secretbox.")
+    private @Nullable Path encryptionConfig;
+
+    @Mixin private ClusterOption cluster;
+    @Mixin private StoreOptions store;
+    @Mixin private IdentityOption identity;
+
+    /// The options that select what is shown of an object.
+    static final class FieldOptions {
+        @Option(names = "--show-secrets", description = "Show the data and annotations of Secrets.")
+        private boolean showSecrets;
+
+        @Option(
+                names = "--all-fields",
+                description = "Include the status and the metadata that the server assigns.")
+        private boolean allFields;
+
+        ObjectPresenter presenter() {
+            return new ObjectPresenter(showSecrets, allFields);
+        }
+    }
+
+    /// Adds a file to the restore targets.
+    static final class Target extends TargetOptions {
+        @Option(
+                names = "--from-file",
+                paramLabel = "FILE",
+                description = "A snapshot file of any tool, instead of a backup.")
+        private @Nullable Path file;
+    }
+
+    @FunctionalInterface
+    interface Reader<S, T> {
+        T read(S source) throws IOException, InterruptedException;
+    }
+
+    /// @param objects `KIND[/NAME]`, or null for all objects
+    final ObjectService service(@Nullable String objects, ObjectPresenter presenter)
+            throws IOException {
+        var file = spec.commandLine().getParseResult().matchedOption("--from-file");
+        var source =
+                file != null
+                        ? List.of("--from-file", file.stringValues().getFirst())
+                        : Stream.of(
+                                        cluster.name == null
+                                                ? List.<String>of()
+                                                : List.of("-c", cluster.name),
+                                        store.arguments(),
+                                        identity.arguments())
+                                .flatMap(List::stream)
+                                .toList();
+        return new ObjectService(
+                new ObjectDecoder(
+                        encryptionConfig == null
+                                ? EncryptionConfig.NONE
+                                : EncryptionConfig.read(encryptionConfig)),
+                presenter,
+                ObjectFilter.parse(
+                        objects == null ? "" : objects, namespace == null ? "" : namespace),
+                ShellText.arguments(source));
+    }
+
+    final String requireName(String object) {
+        if (!object.matches("[^/]+/[^/]+")) {
+            throw usageError(
+                    "invalid object '%s': expected KIND/NAME, such as deployment/web"
+                            .formatted(object));
+        }
+        return object;
+    }
+
+    /// @param options null for the latest point
+    final RestoreTarget target(@Nullable Target options) {
+        if (options == null) {
+            return new RestoreTarget.Latest();
+        }
+        if (options.file != null) {
+            refuseBackupOptions();
+            return new RestoreTarget.File(options.file);
+        }
+        return options.target(Optional.empty(), app().clock().instant(), spec.commandLine());
+    }
+
+    final void refuseBackupOptions() {
+        if (Stream.of("--cluster", "--store", "--identity", "--trust")
+                .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
+            throw usageError(
+                    "--from-file cannot be used with -c, --store, --identity or --trust, which"
+                            + " select a cluster's backups");
+        }
+    }
+
+    /// Opens the cluster's repository, or a temporary one for a file.
+    final <T> T withScope(@Nullable Path file, Reader<BackupScope, T> reader)
+            throws IOException, InterruptedException {
+        if (file != null) {
+            try (var staged = new SnapshotFileService(app()).stage(file, terminal())) {
+                return reader.read(staged.scope());
+            }
+        }
+        var identities = identity.identities();
+        try (var scope =
+                BackupScope.openForReading(app(), cluster.name, store.address(spec.commandLine()))
+                        .withIdentities(identities)) {
+            return reader.read(scope);
+        }
+    }
+
+    /// @param label introduces the revision that the target resolves to
+    final <T> T withKeys(
+            RestoreTarget target, TrustOption trust, String label, Reader<BackupKeys, T> reader)
+            throws IOException, InterruptedException {
+        var file = target instanceof RestoreTarget.File(var path) ? path : null;
+        return withScope(
+                file,
+                scope -> {
+                    var signers =
+                            file == null
+                                    ? trust.of(scope)
+                                    : new TrustedSigners.Known(scope.trustedKey().orElseThrow());
+                    try (var selection =
+                            new KeyRestoreService(app(), scope, signers)
+                                    .select(target, KeyScope.all(), terminal())) {
+                        var point = selection.point();
+                        point.explanation().forEach(terminal()::note);
+                        terminal()
+                                .note(
+                                        "%s revision %d%s"
+                                                .formatted(
+                                                        label,
+                                                        point.revision(),
+                                                        point.time()
+                                                                .map(time ->
+                                                                        ", archived "
+                                                                                + Text.exactTime(
+                                                                                        time
+                                                                                                .notAfter()))
+                                                                .orElse("")));
+                        return reader.read(selection.keys());
+                    }
+                });
+    }
+
+    /// Prints the warnings and returns the exit code.
+    final int finish(ObjectReport<?> report) {
+        report.warnings().forEach(warning -> terminal().note("warning: " + warning));
+        return report.warnings().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+}

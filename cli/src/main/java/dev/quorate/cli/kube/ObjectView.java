@@ -1,0 +1,84 @@
+package dev.quorate.cli.kube;
+
+import dev.quorate.Text;
+import dev.quorate.app.ResultJson;
+import dev.quorate.app.kube.ObjectPresenter.FieldChange;
+import dev.quorate.cli.output.Format;
+
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.Dump;
+import org.snakeyaml.engine.v2.api.DumpSettings;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+import org.snakeyaml.engine.v2.common.ScalarStyle;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.representer.StandardRepresenter;
+
+import tools.jackson.databind.JsonNode;
+
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// Formats Kubernetes objects and their changes.
+final class ObjectView {
+    private static final int VALUE_LENGTH_MAX = 60;
+
+    /// kubectl reads YAML 1.1, in which `on`, `0755` and `1_000` are not strings unless they are
+    /// quoted.
+    private static final Pattern PLAIN =
+            Pattern.compile("(?!(?i:y|n|yes|no|on|off|true|false|null)$)[A-Za-z/][\\w./:-]*");
+
+    private static final Pattern BLOCK = Pattern.compile("[!-~][ -~]*\n[ -~\n]*");
+
+    private ObjectView() {}
+
+    /// Returns YAML without its final line break.
+    static String yaml(JsonNode manifest) {
+        var settings =
+                DumpSettings.builder()
+                        .setDefaultFlowStyle(FlowStyle.BLOCK)
+                        .setSplitLines(false)
+                        .build();
+        var representer =
+                new StandardRepresenter(settings) {
+                    @Override
+                    protected Node representScalar(Tag tag, String value, ScalarStyle style) {
+                        return super.representScalar(
+                                tag, value, tag.equals(Tag.STR) ? style(value) : style);
+                    }
+                };
+        var text =
+                new Dump(settings, representer)
+                        .dumpToString(ResultJson.mapper().treeToValue(manifest, Object.class));
+        return text.substring(0, text.length() - 1);
+    }
+
+    private static ScalarStyle style(String value) {
+        if (PLAIN.matcher(value).matches()) {
+            return ScalarStyle.PLAIN;
+        }
+        return BLOCK.matcher(value).matches() ? ScalarStyle.LITERAL : ScalarStyle.DOUBLE_QUOTED;
+    }
+
+    /// @param format the `wide` format does not shorten values
+    static List<String> lines(List<FieldChange> changes, Format format) {
+        return changes.stream()
+                .map(change ->
+                        Text.printable(
+                                "%s: %s -> %s"
+                                        .formatted(
+                                                change.path(),
+                                                value(change.before(), format),
+                                                value(change.after(), format))))
+                .toList();
+    }
+
+    private static String value(@Nullable JsonNode value, Format format) {
+        if (value == null) {
+            return "(none)";
+        }
+        return format == Format.WIDE
+                ? value.toString()
+                : Text.shortened(value.toString(), VALUE_LENGTH_MAX);
+    }
+}
