@@ -22,7 +22,8 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /// A real kube-apiserver and kube-controller-manager on loopback, with one etcd member. It has no
-/// nodes, so Pods stay pending. Secrets are encrypted with aescbc.
+/// nodes, so Pods stay pending. Secrets are encrypted with aescbc, PodTemplates with aesgcm, and
+/// LimitRanges with secretbox.
 public final class ControlPlane implements AutoCloseable {
     private static final Duration DEADLINE = Duration.ofMinutes(3);
 
@@ -132,6 +133,12 @@ public final class ControlPlane implements AutoCloseable {
                   providers:
                   - aescbc: {keys: [{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}
                   - identity: {}
+                - resources: [podtemplates]
+                  providers:
+                  - aesgcm: {keys: [{name: key1, secret: ZmVkY2JhOTg3NjU0MzIxMA==}]}
+                - resources: [limitranges]
+                  providers:
+                  - secretbox: {keys: [{name: key1, secret: ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA=}]}
                 """);
         run(
                 "kube-apiserver",

@@ -19,6 +19,7 @@ import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -60,6 +61,8 @@ public final class EncryptionConfig {
             root =
                     ObjectDecoder.JSON.valueToTree(
                             new Load(LoadSettings.builder().build()).loadFromString(text));
+        } catch (NoSuchFileException missing) {
+            throw invalid(file, "no such file");
         } catch (YamlEngineException | JacksonException malformed) {
             // The parser's message quotes the input, which contains keys.
             throw invalid(file, "it is not valid YAML");

@@ -13,8 +13,10 @@ import dev.quorate.app.kube.ObjectReport.Version;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.inspect.KeyHistory;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
@@ -29,6 +31,7 @@ import dev.quorate.restore.keys.BackupKeys;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -97,7 +100,7 @@ public record ObjectService(
             throws IOException, InterruptedException {
         var found = new HashMap<ObjectKey, BackupKey>();
         forEach(keys, found::put);
-        var key = single(found.keySet(), "at this point");
+        var key = single(found.keySet());
         var stored = Objects.requireNonNull(found.get(key));
         var warnings = new LinkedHashSet<String>();
         var manifest =
@@ -127,13 +130,46 @@ public record ObjectService(
                         progress.note(
                                 "History ends at revision %d (%s)"
                                         .formatted(newest.last(), Text.time(newest.notAfter()))));
-        // An object can exist without any write in the range, so no match is not an error.
-        var versions =
-                history.versions.isEmpty()
-                        ? List.<Version>of()
-                        : Objects.requireNonNull(
-                                history.versions.get(single(history.versions.keySet(), "")));
-        return new ObjectReport<>(versions, List.copyOf(history.warnings));
+        return history.report();
+    }
+
+    /// Lists the writes that a snapshot file contains.
+    ///
+    /// @param staged a temporary repository whose only backup is the file
+    public ObjectReport<Version> historyOfFile(
+            BackupScope staged, HistoryQuery query, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var file = staged.catalog().backups().getFirst().manifest();
+        if (file.compactRevision() > 0) {
+            progress.note(
+                    "The file was compacted at revision %d, so earlier versions are missing."
+                            .formatted(file.compactRevision()));
+        }
+        // The timeline of a repository leaves out imported files.
+        var all =
+                new RevisionRange.Stored(
+                        file.lineage(), 1, file.revision(), Instant.EPOCH, file.takenAt(), file);
+        var timeline =
+                new Timeline(
+                        List.of(
+                                new LineageHistory(
+                                        file.lineage(),
+                                        Optional.empty(),
+                                        List.of(all),
+                                        List.of())));
+        var history = new History();
+        try (var transfer = progress.transfer()) {
+            var log = staged.log();
+            new KeyHistory(
+                            staged.repository(),
+                            log,
+                            log.catalog(),
+                            timeline,
+                            staged.scratch(),
+                            transfer)
+                    .read(query.withValues(), history);
+        }
+        return history.report();
     }
 
     /// Compares two points. Only the values that differ are held in memory.
@@ -213,7 +249,7 @@ public record ObjectService(
     }
 
     /// Like kubectl, prefers a built-in kind to a custom resource with the same name.
-    private ObjectKey single(Collection<ObjectKey> found, String when) {
+    private ObjectKey single(Collection<ObjectKey> found) {
         var builtIn = found.stream().filter(key -> key.group().isEmpty()).toList();
         var keys = (builtIn.isEmpty() ? found : builtIn).stream().sorted(ORDER).toList();
         if (keys.isEmpty()) {
@@ -224,7 +260,7 @@ public record ObjectService(
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.NO_SUCH_OBJECT,
-                    "%s does not exist %s".formatted(filter.text(), when),
+                    filter.text() + " does not exist at this point",
                     "Nothing was changed.",
                     "quorate kube history %s%s%s  # shows when it existed"
                             .formatted(
@@ -252,6 +288,15 @@ public record ObjectService(
         private final Map<ObjectKey, List<Version>> versions = new HashMap<>();
         private final Map<ObjectKey, StoredObject> previous = new HashMap<>();
         private final Set<String> warnings = new LinkedHashSet<>();
+
+        /// An object can exist without any write in the range, so no match is not an error.
+        ObjectReport<Version> report() {
+            var found =
+                    versions.isEmpty()
+                            ? List.<Version>of()
+                            : Objects.requireNonNull(versions.get(single(versions.keySet())));
+            return new ObjectReport<>(found, List.copyOf(warnings));
+        }
 
         @Override
         public void startLineage(LineageHistory lineage) {

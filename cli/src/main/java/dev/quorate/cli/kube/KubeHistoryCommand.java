@@ -51,7 +51,13 @@ public final class KubeHistoryCommand extends ObjectCommand {
         }
         var service = service(requireName(object), fields.presenter());
         var query = range.query(KeyScope.all(), app().clock().instant(), spec.commandLine());
-        var report = withScope(file, scope -> service.history(scope, query, terminal()));
+        var report =
+                withScope(
+                        file,
+                        scope ->
+                                file == null
+                                        ? service.history(scope, query, terminal())
+                                        : service.historyOfFile(scope, query, terminal()));
         terminal()
                 .print(
                         report,

@@ -50,7 +50,10 @@ final class ObjectView {
         var text =
                 new Dump(settings, representer)
                         .dumpToString(ResultJson.mapper().treeToValue(manifest, Object.class));
-        return text.substring(0, text.length() - 1);
+        // These are line breaks in YAML 1.1. They occur only in double quotes, which allow escapes.
+        return text.substring(0, text.length() - 1)
+                .replace("\u2028", "\\L")
+                .replace("\u2029", "\\P");
     }
 
     private static ScalarStyle style(String value) {
