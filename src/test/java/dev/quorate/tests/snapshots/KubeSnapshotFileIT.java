@@ -97,6 +97,17 @@ class KubeSnapshotFileIT {
     }
 
     @Test
+    void reportsUnknownFields() {
+        var printed = quorate.run("kube", "get", "cm/newer", "--from-file", later).expect(3);
+
+        assertThat(printed.out()).contains("kind: ConfigMap");
+        assertThat(printed.err())
+                .contains(
+                        "configmaps/newer in namespace shop has fields that this version of Quorate"
+                                + " cannot show: #15");
+    }
+
+    @Test
     void refusesAmbiguousAndMissingObjects() {
         quorate.run("kube", "get", "widget/gear", "--from-file", later)
                 .expectRefusal(2, "matches 2 objects");
