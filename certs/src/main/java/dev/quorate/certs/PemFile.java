@@ -43,7 +43,7 @@ final class PemFile {
         return certificates(file, blocks(file));
     }
 
-    private static List<X509Certificate> certificates(Path file, List<Pem.Block> blocks) {
+    static List<X509Certificate> certificates(Path file, List<Pem.Block> blocks) {
         var certificates =
                 blocks.stream()
                         .filter(block -> block.label().equals(Pem.CERTIFICATE))
@@ -75,7 +75,7 @@ final class PemFile {
         return privateKey(file, blocks(file));
     }
 
-    private static PrivateKey privateKey(Path file, List<Pem.Block> blocks) {
+    static PrivateKey privateKey(Path file, List<Pem.Block> blocks) {
         var keys = blocks.stream().filter(b -> b.label().endsWith(Pem.PRIVATE_KEY)).toList();
         if (keys.isEmpty()) {
             throw noBlock(file, Pem.PRIVATE_KEY);

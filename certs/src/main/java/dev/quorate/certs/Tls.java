@@ -168,6 +168,26 @@ public final class Tls {
                 .getSocketFactory();
     }
 
+    /// Returns a client context from PEM text.
+    ///
+    /// @param source the file that errors name
+    /// @param cas empty for [#machineCas]
+    /// @param identity a certificate and its key
+    public static SSLContext context(Path source, Optional<String> cas, Optional<String> identity)
+            throws IOException {
+        var keys =
+                identity.map(Pem::parse)
+                        .<KeyManager>map(blocks ->
+                                new FixedKeyManager(
+                                        PemFile.certificates(source, blocks),
+                                        PemFile.privateKey(source, blocks)));
+        return context(
+                keys.stream().toList(),
+                cas.isPresent()
+                        ? trustManager(PemFile.certificates(source, Pem.parse(cas.get())))
+                        : systemTrustManager());
+    }
+
     static List<KeyManager> keyManagers(TlsCredentials identity) {
         return List.of(new FixedKeyManager(identity.chain(), identity.key()));
     }

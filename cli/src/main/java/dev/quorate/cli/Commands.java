@@ -59,10 +59,12 @@ import dev.quorate.cli.host.HostCheckCommand;
 import dev.quorate.cli.host.HostCommand;
 import dev.quorate.cli.host.HostTrustCommand;
 import dev.quorate.cli.kube.KubeCommand;
+import dev.quorate.cli.kube.KubeDeletedCommand;
 import dev.quorate.cli.kube.KubeDiffCommand;
 import dev.quorate.cli.kube.KubeGetCommand;
 import dev.quorate.cli.kube.KubeHistoryCommand;
 import dev.quorate.cli.kube.KubeListCommand;
+import dev.quorate.cli.kube.KubeRestoreCommand;
 import dev.quorate.cli.maintenance.ClusterDefragCommand;
 import dev.quorate.cli.maintenance.ClusterLoadTestCommand;
 import dev.quorate.cli.maintenance.ClusterUpgradeCommand;
@@ -243,7 +245,9 @@ final class Commands {
                 new Verb("list", KubeListCommand::new),
                 new Verb("get", KubeGetCommand::new),
                 new Verb("history", KubeHistoryCommand::new),
-                new Verb("diff", KubeDiffCommand::new));
+                new Verb("diff", KubeDiffCommand::new),
+                new Verb("deleted", KubeDeletedCommand::new),
+                new Verb("restore", KubeRestoreCommand::new));
     }
 
     private static Noun dr() {

@@ -131,6 +131,7 @@ final class HelpLayout {
                     "cluster leader move",
                     "cluster destroy",
                     "cluster forget",
+                    "kube restore",
                     "certs rotate-ca start",
                     "certs rotate-ca finish",
                     "certs rotate-ca rollback",

@@ -9,6 +9,7 @@ import dev.quorate.app.activity.RecoveryPlan.Command;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.backup.KeyHistoryService;
+import dev.quorate.app.backup.KubeDeletionService;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
@@ -16,6 +17,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
+import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.TrustedSigners;
@@ -49,6 +51,7 @@ final class RecoveryPlanner {
     private final List<Command> commands = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private List<DeletionBurst> deletions = List.of();
+    private Optional<KubeDeletionService.Incidents> kubernetes = Optional.empty();
 
     RecoveryPlanner(AppContext app, BackupScope scope) throws IOException {
         this.app = app;
@@ -83,7 +86,11 @@ final class RecoveryPlanner {
                             + " deletions.");
         } else {
             var baseline = file.read(first.number() - BASELINE_MINUTES, first.number() - 1);
-            deletions = search(spike, baseline, first, edge(around, spike));
+            var last = edge(around, spike);
+            deletions = search(spike, baseline, first, last);
+            if (deletions.stream().anyMatch(DeletionBurst::overlapsKubernetes)) {
+                kubernetes = searchKubernetes(baseline, first, last);
+            }
         }
         if (spike.late() > 0) {
             notes.add(
@@ -94,7 +101,13 @@ final class RecoveryPlanner {
         long revision = earliest.orElse(first.firstRevision() - 1);
         int omitted = deletions.size() - BURSTS_MAX;
         deletions = deletions.stream().limit(BURSTS_MAX).toList();
-        deletions.forEach(this::addKeysCommand);
+        // `restore keys` refuses Kubernetes objects.
+        deletions.stream()
+                .filter(burst -> kubernetes.isEmpty() || !burst.overlapsKubernetes())
+                .forEach(this::addKeysCommand);
+        if (kubernetes.isPresent()) {
+            revision = Math.min(revision, addKubeCommands(kubernetes.get(), first));
+        }
         if (omitted > 0) {
             notes.add(Text.count(omitted, "smaller burst") + " of deletions not shown.");
         }
@@ -110,6 +123,58 @@ final class RecoveryPlanner {
                         Math.max(1, revision), Optional.of(new LineageId(spike.lineage()))));
     }
 
+    /// Starts before the first deletion, because a namespace becomes terminating before that.
+    private Optional<KubeDeletionService.Incidents> searchKubernetes(
+            List<Minute> baseline, Minute from, Minute to)
+            throws IOException, InterruptedException {
+        var start =
+                baseline.stream()
+                        .filter(each -> each.lineage().equals(from.lineage()))
+                        .findFirst()
+                        .orElse(from);
+        var query =
+                HistoryQuery.of(KeyScope.all()).revisions(start.firstRevision(), to.lastRevision());
+        return Optional.of(
+                        new KubeDeletionService(scope)
+                                .find(query, EncryptionConfig.NONE, identity, NONE))
+                .filter(KubeDeletionService.Incidents::kubernetes);
+    }
+
+    /// Returns the revision before the earliest incident.
+    private long addKubeCommands(KubeDeletionService.Incidents found, Minute first) {
+        var incidents =
+                found.items().stream()
+                        .filter(incident ->
+                                incident.lineage().equals(first.lineage())
+                                        && MinuteFile.number(incident.time()) >= first.number() - 1)
+                        .sorted(Comparator.comparingInt(incident -> -incident.objects().size()))
+                        .toList();
+        commands.addAll(
+                0,
+                incidents.stream()
+                        .limit(BURSTS_MAX)
+                        .map(incident ->
+                                new Command(
+                                        "Re-create %s (%s) through the Kubernetes API server"
+                                                .formatted(
+                                                        incident.summary(),
+                                                        Text.count(
+                                                                incident.objects().size(),
+                                                                "object")),
+                                        incident.restore()))
+                        .toList());
+        if (incidents.isEmpty() || incidents.size() > BURSTS_MAX) {
+            commands.add(
+                    new Command(
+                            "List the deleted Kubernetes objects, without routine deletions",
+                            "quorate kube deleted -c " + scope.name() + identity));
+        }
+        return incidents.stream()
+                .mapToLong(KubeDeletionService.Incident::revisionBefore)
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
     private void addKeysCommand(DeletionBurst burst) {
         var keys = burst.prefix().isEmpty() ? "the whole keyspace" : burst.prefix();
         if (burst.prefix().isEmpty()) {
@@ -117,8 +182,8 @@ final class RecoveryPlanner {
         }
         var first =
                 "Restore all missing keys in %s into the running cluster, without leases. This"
-                        + " includes keys that have since expired or been deleted on purpose."
-                        + " Existing keys are not changed";
+                    + " includes keys that have since expired or been deleted on purpose. Existing"
+                    + " keys are not changed";
         var description = (commands.isEmpty() ? first : "Do the same for %s").formatted(keys);
         // Keys that survived may have changed since. Without the option, they would be conflicts.
         commands.add(new Command(description, burst.restoreKeys() + " --on-conflict skip"));

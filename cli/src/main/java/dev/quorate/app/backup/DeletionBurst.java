@@ -69,6 +69,11 @@ public record DeletionBurst(
                 restoreKeys + options);
     }
 
+    /// Returns whether the prefix covers keys that an API server uses.
+    public boolean overlapsKubernetes() {
+        return prefix.matches("/?|/(registry|kubernetes\\.io|openshift\\.io)/.*");
+    }
+
     public Duration duration() {
         return Duration.between(from, until);
     }

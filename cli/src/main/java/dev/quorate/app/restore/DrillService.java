@@ -46,7 +46,7 @@ public record DrillService(AppContext app, BackupScope scope) {
             throws IOException, InterruptedException {
         var trust = new TrustedSigners.Known(scope.trustedKey().orElseThrow());
         var sources = RestoreSources.of(scope, trust, app.clock(), progress);
-        var point = sources.resolver().resolve(target).orThrow();
+        var point = sources.resolve(target).orThrow();
         var options =
                 new RebuildOptions(
                         RevisionBump.beyond(sources.highestRevision()),

@@ -10,15 +10,21 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.keys.KeyDiff;
 import dev.quorate.restore.keys.KeyRestorer;
 import dev.quorate.restore.keys.OnConflict;
+import dev.quorate.restore.kubernetes.ObjectSelection;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.TrustedSigners;
@@ -32,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /// Reads keys as of a point in time, and exports them or writes them into a running cluster.
 public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigners trust) {
@@ -96,8 +103,18 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
     /// Downloads and verifies the data for a target. The caller closes the selection.
     public Selection select(RestoreTarget target, KeyScope keys, ProgressListener progress)
             throws IOException, InterruptedException {
+        return select(target, keys, Optional.empty(), progress);
+    }
+
+    /// @param decoder reads the Kubernetes object that a target names, if that is encrypted
+    Selection select(
+            RestoreTarget target,
+            KeyScope keys,
+            Optional<ObjectDecoder> decoder,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
         var sources = RestoreSources.of(scope, trust, app.clock(), progress);
-        var point = sources.resolver().resolve(target).orThrow();
+        var point = sources.resolve(target, decoder).orThrow();
         try (var transfer = progress.transfer()) {
             var inputs = sources.fetch(point, transfer);
             try {
@@ -194,6 +211,43 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
                     journal.closeKilled(cluster);
                     return result;
                 });
+    }
+
+    /// Refuses Kubernetes objects. Writing their keys bypasses validation and admission, and one
+    /// value that the API server cannot decrypt breaks the listing of its whole kind.
+    ///
+    /// @param accessArguments the store and identity options for the suggested commands
+    public void requireNoKubernetesObjects(Selection selection, List<String> accessArguments)
+            throws IOException, InterruptedException {
+        selection.forEach(key -> {
+            if (BackupKey.isKubernetesObject(key.key(), key.value())) {
+                var object = ObjectKey.parse(key.key()).orElseThrow();
+                var single =
+                        selection.keys().scope() instanceof KeyScope.Key
+                                || object.namespace().isEmpty();
+                var objects =
+                        single
+                                ? new ObjectSelection(
+                                        object.qualifiedResource(),
+                                        object.namespace(),
+                                        object.name())
+                                : ObjectSelection.ofNamespace(object.namespace());
+                throw new OperatorException(
+                        Failure.REFUSED,
+                        ErrorCode.KUBE_RAW_KEYS,
+                        "cannot write %s: it is a Kubernetes object, and writing its key bypasses the API server"
+                                .formatted(KeyText.of(key.key())),
+                        "Nothing was changed. To write the keys anyway, add --override"
+                                + " kubernetes-keys and --reason.",
+                        "quorate kube restore -c %s%s --to-revision %s@%d%s"
+                                .formatted(
+                                        scope.name(),
+                                        objects.arguments(),
+                                        selection.point().lineage(),
+                                        selection.point().revision(),
+                                        ShellText.arguments(accessArguments)));
+            }
+        });
     }
 
     @FunctionalInterface

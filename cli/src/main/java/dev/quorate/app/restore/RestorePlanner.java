@@ -40,7 +40,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
     }
 
     RestorePlan plan(RestoreSources sources) throws IOException, InterruptedException {
-        return plan(sources, sources.resolver().resolve(request.target()).orThrow());
+        return plan(sources, sources.resolve(request.target()).orThrow());
     }
 
     RestorePlan plan(RestoreSources sources, RestorePoint point) throws IOException {

@@ -52,7 +52,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
         var sources = RestoreSources.of(scope, trust, app.clock(), progress);
-        var resolution = sources.resolver().resolve(request.target());
+        var resolution = sources.resolve(request.target());
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(request.target(), unreachable);
         }
@@ -87,7 +87,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
     public RestorePreview outline(RestoreTarget target) throws IOException, InterruptedException {
         var request = new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
         var sources = RestoreSources.of(scope, trust, app.clock(), ProgressListener.NONE);
-        var resolution = sources.resolver().resolve(target);
+        var resolution = sources.resolve(target);
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(target, unreachable);
         }

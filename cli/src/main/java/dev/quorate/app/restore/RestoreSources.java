@@ -8,6 +8,9 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.kubernetes.EncryptionConfig;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCursor;
@@ -19,8 +22,10 @@ import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RelatedClusters;
+import dev.quorate.restore.kubernetes.ObjectDeletionSearch;
 import dev.quorate.restore.plan.LiveRevision;
 import dev.quorate.restore.plan.LogSearch;
+import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
@@ -36,6 +41,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -135,6 +141,35 @@ public final class RestoreSources implements SnapshotHistorySearch {
     /// new cluster's recipients, so a spec from there needs the key that the operator trusts.
     Optional<ClusterSpec> spec() throws IOException {
         return scope.spec(catalog.trusted());
+    }
+
+    /// Resolves a target. The deletion of a Kubernetes object begins before its key is removed.
+    Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
+        return resolve(target, Optional.empty());
+    }
+
+    Resolution resolve(RestoreTarget target, Optional<ObjectDecoder> decoder)
+            throws IOException, InterruptedException {
+        var resolution = resolver().resolve(target);
+        if (!(target instanceof RestoreTarget.BeforeDelete(var key, _))
+                || !(resolution instanceof Resolution.Chosen(var point))
+                || ObjectKey.parse(key).isEmpty()) {
+            return resolution;
+        }
+        var search =
+                new ObjectDeletionSearch(
+                        scope.history(TransferListener.none()),
+                        decoder.orElseGet(() -> new ObjectDecoder(EncryptionConfig.NONE)));
+        var start = search.start(key, point.lineage(), point.revision());
+        // The resolver's first sentence names the revision at which the key was removed.
+        var explanation =
+                new ArrayList<>(
+                        point.explanation()
+                                .subList(
+                                        start.revision() < point.revision() ? 1 : 0,
+                                        point.explanation().size()));
+        explanation.addAll(0, start.explanation());
+        return resolver().at(target, point.lineage(), start.revision(), explanation);
     }
 
     public RestorePointResolver resolver() {

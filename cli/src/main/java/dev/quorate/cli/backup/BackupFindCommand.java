@@ -27,7 +27,7 @@ import java.util.List;
                     + " code 3 if part of the history is missing."
         },
         footer = {
-            "  quorate backup find -c prod --deleted /registry/pods/ --since now-2h",
+            "  quorate backup find -c prod --deleted /config/ --since now-2h",
             "  quorate backup find -c prod --deleted / --at-least 100"
         })
 public final class BackupFindCommand extends RepositoryCommand {
@@ -87,6 +87,13 @@ public final class BackupFindCommand extends RepositoryCommand {
             found.newest().map(KeyEventView::historyEnd).ifPresent(terminal::note);
             if (!output.format.document()) {
                 MassDeletionView.notes(found).forEach(terminal::note);
+                if (found.items().stream()
+                        .anyMatch(burst ->
+                                burst.prefix().length() > 1 && burst.overlapsKubernetes())) {
+                    terminal.note(
+                            "or:    quorate kube deleted -c %s%s  # for Kubernetes objects, which restore keys refuses"
+                                    .formatted(scope.name(), options));
+                }
             }
             return found.gaps().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
         }

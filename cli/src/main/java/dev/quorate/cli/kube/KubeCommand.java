@@ -11,7 +11,8 @@ import picocli.CommandLine.Command;
         footerHeading = "%nExamples:%n",
         footer = {
             "  quorate kube list -c prod -n shop --to-time now-1h",
-            "  quorate kube get deployment/web -c prod -n shop --to-time now-1h"
+            "  quorate kube deleted -c prod --since 1h",
+            "  quorate kube restore -c prod --namespace shop --kubeconfig admin.conf"
         },
         mixinStandardHelpOptions = true)
 public final class KubeCommand extends CommandGroup {}

@@ -9,7 +9,6 @@ import dev.quorate.app.kube.ObjectService;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.cli.command.BaseCommand;
@@ -46,13 +45,7 @@ abstract class ObjectCommand extends BaseCommand {
             description = "Only objects in this namespace (default: all namespaces).")
     private @Nullable String namespace;
 
-    @Option(
-            names = "--encryption-config",
-            paramLabel = "FILE",
-            description =
-                    "The API server's EncryptionConfiguration, to read values that are encrypted"
-                            + " with aescbc, aesgcm or secretbox.")
-    private @Nullable Path encryptionConfig;
+    @Mixin private EncryptionOption encryption;
 
     @Mixin private ClusterOption cluster;
     @Mixin private StoreOptions store;
@@ -103,10 +96,7 @@ abstract class ObjectCommand extends BaseCommand {
                                 .flatMap(List::stream)
                                 .toList();
         return new ObjectService(
-                new ObjectDecoder(
-                        encryptionConfig == null
-                                ? EncryptionConfig.NONE
-                                : EncryptionConfig.read(encryptionConfig)),
+                new ObjectDecoder(encryption.config()),
                 presenter,
                 ObjectFilter.parse(
                         objects == null ? "" : objects, namespace == null ? "" : namespace),

@@ -17,7 +17,8 @@ public final class OverrideOptions {
             description =
                     "Override a safety check. For stop, restart and upgrade, quorum-margin allows"
                             + " the cluster to lose quorum. For destroy and in-place restores,"
-                            + " unreachable-hosts leaves lost hosts as they are.")
+                            + " unreachable-hosts leaves lost hosts as they are. For restore keys,"
+                            + " kubernetes-keys writes the keys of Kubernetes objects.")
     private @Nullable String check;
 
     @Option(

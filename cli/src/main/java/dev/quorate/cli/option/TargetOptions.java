@@ -114,7 +114,8 @@ public class TargetOptions {
         return new RestoreTarget.Time(time(option, text, now, commandLine), text);
     }
 
-    static Instant time(String option, String text, Instant now, CommandLine commandLine) {
+    /// Parses the value of an option as a point in time.
+    public static Instant time(String option, String text, Instant now, CommandLine commandLine) {
         try {
             return TimePoint.parse(text, now, ZoneId.systemDefault());
         } catch (IllegalArgumentException malformed) {

@@ -9,6 +9,7 @@ import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.KeyOptions;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
@@ -24,8 +25,10 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Implements `quorate restore keys`.
@@ -35,7 +38,8 @@ import java.util.stream.Stream;
             "List, export or restore individual keys from a point in time",
             "Without --to-file or --into, lists the keys. With --into, writes only the selected"
                 + " keys and never overwrites a concurrent change; exits with code 3 if keys were"
-                + " skipped for that reason. Keys are restored without their leases."
+                + " skipped for that reason. Keys are restored without their leases. Kubernetes"
+                + " objects are refused: use 'quorate kube restore'."
         },
         footer = {
             "  quorate restore keys -c prod --prefix /config/ --to-time now-1h --values",
@@ -79,6 +83,7 @@ public final class RestoreKeysCommand extends BaseCommand {
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
     @Mixin private ChangeOptions change;
+    @Mixin private OverrideOptions override;
     @Mixin private OutputOptions output;
 
     @Override
@@ -87,6 +92,7 @@ public final class RestoreKeysCommand extends BaseCommand {
             throw usageError("--to-file and --into cannot be used together");
         }
         var wanted = target.target(Optional.empty(), app().clock().instant(), spec.commandLine());
+        var reason = override.reasonFor("kubernetes-keys", spec.commandLine());
         var view = new KeyRestoreView(terminal(), output.format);
         try (var scope =
                 BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
@@ -98,7 +104,13 @@ public final class RestoreKeysCommand extends BaseCommand {
                     var access =
                             Stream.of(store.arguments(), identity.arguments(), trust.arguments())
                                     .flatMap(List::stream)
-                                    .toList();
+                                    .collect(Collectors.toCollection(ArrayList::new));
+                    if (reason.isPresent()) {
+                        access.addAll(
+                                List.of("--override", "kubernetes-keys", "--reason", reason.get()));
+                    } else {
+                        service.requireNoKubernetesObjects(selection, access);
+                    }
                     return restore(service, service.plan(selection, into, policy, access), view);
                 }
                 if (file != null) {

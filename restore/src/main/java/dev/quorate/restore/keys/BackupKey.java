@@ -1,5 +1,8 @@
 package dev.quorate.restore.keys;
 
+import dev.quorate.backup.kubernetes.ObjectKey;
+
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// A key as it was at the restored revision.
@@ -21,5 +24,17 @@ public record BackupKey(
                         ENCRYPTED_PREFIX,
                         0,
                         ENCRYPTED_PREFIX.length);
+    }
+
+    /// Returns whether an API server wrote a value. The key alone does not tell, because other
+    /// programs also use `/registry`.
+    public static boolean isKubernetesObject(byte[] key, byte[] value) {
+        if (ObjectKey.parse(key).isEmpty()) {
+            return false;
+        }
+        var text = new String(value, StandardCharsets.ISO_8859_1);
+        return text.startsWith("k8s\0")
+                || text.startsWith("k8s:enc:")
+                || (text.contains("apiVersion") && text.contains("metadata"));
     }
 }

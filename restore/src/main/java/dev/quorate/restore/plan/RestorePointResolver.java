@@ -82,16 +82,21 @@ public record RestorePointResolver(
     public RestorePoint resume(RestoreTarget target, LineageId lineage, long revision)
             throws IOException {
         new BackupFilter(catalog).requireAny();
-        return take(
+        return at(
                         target,
-                        new Resolved(
-                                lineage,
-                                revision,
-                                Optional.empty(),
-                                List.of(
-                                        "Resuming with revision %d, which the interrupted restore selected."
-                                                .formatted(revision))))
+                        lineage,
+                        revision,
+                        List.of(
+                                "Resuming with revision %d, which the interrupted restore selected."
+                                        .formatted(revision)))
                 .orThrow();
+    }
+
+    /// Resolves a target whose revision the caller has determined.
+    public Resolution at(
+            RestoreTarget target, LineageId lineage, long revision, List<String> explanation)
+            throws IOException {
+        return take(target, new Resolved(lineage, revision, Optional.empty(), explanation));
     }
 
     /// Returns the same point with another chain.

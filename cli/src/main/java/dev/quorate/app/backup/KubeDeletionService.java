@@ -1,0 +1,118 @@
+package dev.quorate.app.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.inspect.HistoryQuery;
+import dev.quorate.backup.inspect.RevisionRange;
+import dev.quorate.backup.kubernetes.EncryptionConfig;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.restore.kubernetes.IncidentDetector;
+import dev.quorate.restore.kubernetes.ObjectSelection;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Finds deletions of Kubernetes objects in the key history.
+public record KubeDeletionService(BackupScope scope) {
+    /// Related deletions, and the command that undoes them.
+    ///
+    /// @param summary what was deleted, such as `namespace shop`
+    /// @param objects the deleted objects, without those whose deletion is routine
+    /// @param timed false if `time` is only an upper bound
+    /// @param revisionBefore the last revision before the first of the changes that were searched
+    public record Incident(
+            String summary,
+            List<ObjectKey> objects,
+            Instant time,
+            boolean timed,
+            String lineage,
+            long revisionBefore,
+            String restore) {}
+
+    /// @param items oldest first
+    /// @param routine the number of deletions that were left out
+    /// @param newest the newest part of the history; later changes were not searched
+    /// @param kubernetes whether the searched history has values that an API server wrote
+    public record Incidents(
+            List<Incident> items,
+            long routine,
+            List<HistoryEntry.Gap> gaps,
+            @JsonIgnore Optional<RevisionRange> newest,
+            @JsonIgnore boolean kubernetes) {}
+
+    /// @param options appended to the restore commands; empty or starting with a space
+    public Incidents find(
+            HistoryQuery query,
+            EncryptionConfig encryption,
+            String options,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var detector = new IncidentDetector(new ObjectDecoder(encryption));
+        var newest = new KeyHistoryService(scope).read(query.withValues(), detector, progress);
+        var toEnd = query.until().equals(Instant.MAX) && query.lastRevision() == Long.MAX_VALUE;
+        var later = new HashSet<ObjectSelection>();
+        var items = new ArrayList<Incident>();
+        for (var incident : detector.incidents().reversed()) {
+            var first = incident.first();
+            var selection = incident.selection();
+            // Without a target, the restore also finds a beginning that is before the searched
+            // range.
+            var latest =
+                    incident.wholeNamespace()
+                            && later.add(selection)
+                            && toEnd
+                            && !incident.objectsFirst();
+            var target =
+                    latest
+                            ? ""
+                            : " --to-revision %s@%d"
+                                    .formatted(first.lineage(), first.revision() - 1);
+            var restore =
+                    "quorate kube restore -c "
+                            + scope.name()
+                            + selection.arguments()
+                            + target
+                            + options;
+            items.addFirst(
+                    new Incident(
+                            summary(incident),
+                            incident.objects(),
+                            first.notAfter(),
+                            first.timed(),
+                            first.lineage().text(),
+                            first.revision() - 1,
+                            restore));
+        }
+        return new Incidents(
+                items,
+                detector.routine(),
+                detector.gaps().stream().map(HistoryEntry::of).toList(),
+                newest,
+                detector.sawKubernetes());
+    }
+
+    private static String summary(IncidentDetector.Incident incident) {
+        var objects = incident.objects();
+        if (incident.wholeNamespace()) {
+            return "namespace "
+                    + incident.selection().name()
+                    + (incident.terminating() ? " (terminating)" : "");
+        }
+        var resources =
+                objects.stream()
+                        .map(ObjectKey::resource)
+                        .distinct()
+                        .sorted()
+                        .collect(Collectors.joining(", "));
+        return objects.size() == 1
+                ? objects.getFirst().text()
+                : resources + " in namespace " + incident.selection().name();
+    }
+}

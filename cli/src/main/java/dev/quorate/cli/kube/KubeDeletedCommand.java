@@ -1,0 +1,119 @@
+package dev.quorate.cli.kube;
+
+import dev.quorate.Text;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.KubeDeletionService;
+import dev.quorate.app.backup.Revisions;
+import dev.quorate.backup.inspect.HistoryQuery;
+import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TargetOptions;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Format;
+import dev.quorate.cli.output.Table;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Comparator;
+
+/// Implements `quorate kube deleted`.
+@Command(
+        name = "deleted",
+        description = {
+            "List deleted Kubernetes objects, grouped into incidents",
+            "Leaves out routine deletions, such as events, leases and objects that controllers"
+                    + " replace. Exits with code 3 if part of the history is missing."
+        },
+        footer = {
+            "  quorate kube deleted -c prod --since 1h",
+            "  quorate kube deleted -c prod --since 7d -o wide"
+        })
+public final class KubeDeletedCommand extends BaseCommand {
+    @Option(
+            names = "--since",
+            paramLabel = "TIME",
+            description =
+                    "How far back to search: a duration such as 1h (default: 24h), or a time such"
+                            + " as 2026-01-02T03:04:05Z.")
+    private String since = "24h";
+
+    @Mixin private ClusterOption option;
+    @Mixin private StoreOptions store;
+    @Mixin private IdentityOption identity;
+    @Mixin private EncryptionOption encryption;
+    @Mixin private OutputOptions output;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var start =
+                TargetOptions.time(
+                        "--since",
+                        since.matches("(\\d+[a-z]+)+") ? "now-" + since : since,
+                        app().clock().instant(),
+                        spec.commandLine());
+        var query = HistoryQuery.of(KeyScope.all()).times(start, Instant.MAX);
+        var terminal = terminal();
+        try (var scope =
+                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
+                        .withIdentities(identity.identities())) {
+            scope.reportUnverifiedSigner(terminal);
+            var options =
+                    ShellText.arguments(store.arguments())
+                            + ShellText.arguments(identity.arguments())
+                            + ShellText.arguments(encryption.arguments());
+            var found =
+                    new KubeDeletionService(scope)
+                            .find(query, encryption.config(), options, terminal);
+            terminal.print(
+                    found,
+                    output.format,
+                    _ ->
+                            terminal.data(
+                                    table(found),
+                                    "No deletions found since %s.".formatted(Text.time(start))));
+            if (found.routine() > 0) {
+                terminal.note(Text.count(found.routine(), "routine deletion") + " not shown.");
+            }
+            found.newest()
+                    .ifPresent(end ->
+                            terminal.note(
+                                    "History ends at revision %d (%s)"
+                                            .formatted(end.last(), Text.time(end.notAfter()))));
+            for (var gap : found.gaps()) {
+                terminal.note(
+                        "warning: cannot search %s: %s"
+                                .formatted(
+                                        Revisions.text(gap.firstRevision(), gap.lastRevision()),
+                                        Text.printable(String.join("; ", gap.reasons()))));
+            }
+            found.items().reversed().stream()
+                    .max(Comparator.comparingInt(incident -> incident.objects().size()))
+                    .ifPresent(largest -> terminal.next(Text.printable(largest.restore())));
+            return found.gaps().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+        }
+    }
+
+    private Table table(KubeDeletionService.Incidents found) {
+        var wide = output.format == Format.WIDE;
+        var table =
+                new Table("TIME", "OBJECTS", "REVISION BEFORE", wide ? "COMMAND" : "DELETED")
+                        .fitting(output.format, "DELETED");
+        for (var incident : found.items()) {
+            table.row(
+                    (incident.timed() ? "" : "≤") + Text.time(incident.time()),
+                    Text.number(incident.objects().size()),
+                    Long.toString(incident.revisionBefore()),
+                    wide ? incident.restore() : incident.summary());
+        }
+        return table;
+    }
+}

@@ -1,0 +1,234 @@
+package dev.quorate.cli.kube;
+
+import dev.quorate.Text;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.restore.KubeRestoreService;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TargetOptions;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Table;
+import dev.quorate.restore.kubernetes.Kubeconfig;
+import dev.quorate.restore.kubernetes.ObjectOutcome;
+import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
+import dev.quorate.restore.kubernetes.ObjectSelection;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// Implements `quorate kube restore`.
+@Command(
+        name = "restore",
+        description = {
+            "Re-create a deleted namespace or object through the API server",
+            "Without a target, uses the last revision before the deletion began. Existing objects"
+                + " are not changed, so the command is safe to run again. --dry-run also validates"
+                + " the objects on the server. Exits with code 3 if an object cannot be read or is"
+                + " rejected."
+        },
+        footer = {
+            "  quorate kube restore -c prod --namespace shop --kubeconfig admin.conf --dry-run",
+            "  quorate kube restore -c prod secret/db -n shop --encryption-config encryption.yaml",
+            "  quorate kube restore -c prod --namespace shop --to-time now-1h"
+        })
+public final class KubeRestoreCommand extends BaseCommand {
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "KIND/NAME",
+            description =
+                    "The object to restore, with the objects that it owns. Without it, the whole"
+                            + " namespace.")
+    private @Nullable String object;
+
+    @Option(
+            names = {"-n", "--namespace"},
+            paramLabel = "NAMESPACE",
+            description = "The namespace to restore, or that of the object.")
+    private String namespace = "";
+
+    @Option(
+            names = "--kubeconfig",
+            paramLabel = "FILE",
+            description = "The kubeconfig file (default: KUBECONFIG, or ~/.kube/config).")
+    private @Nullable Path kubeconfig;
+
+    @Option(
+            names = "--context",
+            paramLabel = "NAME",
+            description = "The kubeconfig context (default: the current context).")
+    private @Nullable String context;
+
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description =
+                    "Confirm a restore into another Kubernetes cluster, by its name in the"
+                            + " kubeconfig.")
+    private @Nullable String confirm;
+
+    @ArgGroup(exclusive = true)
+    private @Nullable TargetOptions target;
+
+    @Mixin private ClusterOption option;
+    @Mixin private StoreOptions store;
+    @Mixin private IdentityOption identity;
+    @Mixin private TrustOption trust;
+    @Mixin private EncryptionOption encryption;
+    @Mixin private ChangeOptions change;
+    @Mixin private OutputOptions output;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var selection = selection();
+        var wanted =
+                Optional.ofNullable(target)
+                        .map(given ->
+                                given.target(
+                                        Optional.empty(),
+                                        app().clock().instant(),
+                                        spec.commandLine()));
+        var terminal = terminal();
+        try (var scope =
+                BackupScope.openForReading(
+                                app(), option.required(), store.address(spec.commandLine()))
+                        .withIdentities(identity.identities())) {
+            var service =
+                    new KubeRestoreService(app(), scope, trust.of(scope), encryption.config());
+            var config = Kubeconfig.read(kubeconfig(), Optional.ofNullable(context));
+            try (var plan = service.plan(selection, wanted, config, terminal)) {
+                plan.point().explanation().forEach(terminal::note);
+                plan.point().warnings().forEach(warning -> terminal.note("warning: " + warning));
+                var planned = change.dryRun ? service.validate(plan) : plan.result();
+                printPlan(planned);
+                var mismatch =
+                        plan.mismatch()
+                                .map(reason ->
+                                        Text.printable(
+                                                "warning: \"%s\" may be another cluster: %s"
+                                                        .formatted(config.cluster(), reason)));
+                var result = planned;
+                if (change.dryRun || !plan.restorer().hasChanges()) {
+                    mismatch.ifPresent(terminal::note);
+                } else {
+                    if (mismatch.isPresent() || confirm != null) {
+                        terminal.confirmByName(
+                                change, confirm, config.cluster(), mismatch.orElse(""));
+                    } else {
+                        terminal.confirm(
+                                change,
+                                "Create " + Text.count(planned.count(Action.CREATE), "object"));
+                    }
+                    result = service.apply(plan, terminal);
+                    var shown = warnings(planned.items());
+                    warnings(result.items()).stream()
+                            .filter(warning -> !shown.contains(warning))
+                            .forEach(terminal::note);
+                }
+                terminal.print(result, output.format, this::printSummary);
+                return result.count(Action.FAILED) > 0 ? ExitCode.WARNINGS : ExitCode.DONE;
+            }
+        }
+    }
+
+    private ObjectSelection selection() {
+        if (object == null && !namespace.isEmpty()) {
+            return ObjectSelection.ofNamespace(namespace);
+        }
+        if (object == null || !object.matches("[^/]+/[^/]+")) {
+            throw usageError(
+                    "specify --namespace NAMESPACE or KIND/NAME, such as deployment/web -n shop");
+        }
+        var parts = object.split("/", 2);
+        return new ObjectSelection(parts[0], namespace, parts[1]);
+    }
+
+    private Path kubeconfig() {
+        if (kubeconfig != null) {
+            return kubeconfig;
+        }
+        var files = app().variables().getOrDefault("KUBECONFIG", "");
+        if (files.contains(":")) {
+            throw usageError("KUBECONFIG lists several files; choose one with --kubeconfig");
+        }
+        return files.isEmpty()
+                ? Path.of(app().variables().getOrDefault("HOME", ""), ".kube", "config")
+                : Path.of(files);
+    }
+
+    private void printPlan(KubeRestoreService.Result plan) {
+        terminal()
+                .note("Restoring from revision %d to %s".formatted(plan.revision(), plan.server()));
+        var table = new Table("ACTION", "NAMESPACE", "OBJECT", "DETAIL");
+        for (var item : plan.items()) {
+            var action =
+                    switch (item.action()) {
+                        case CREATE, CREATED -> "create";
+                        case VALIDATED -> "create (validated)";
+                        case EXISTS, SKIPPED -> "skip";
+                        case FAILED -> "fail";
+                    };
+            table.row(
+                    action,
+                    item.namespace(),
+                    item.object(),
+                    item.action() == Action.EXISTS ? "already exists" : item.detail());
+        }
+        table.lines().forEach(terminal()::note);
+        warnings(plan.items()).forEach(terminal()::note);
+    }
+
+    private static List<String> warnings(List<ObjectOutcome> items) {
+        return items.stream()
+                .flatMap(item ->
+                        item.warnings().stream()
+                                .map(warning ->
+                                        Text.printable(
+                                                "warning: %s: %s"
+                                                        .formatted(item.object(), warning))))
+                .toList();
+    }
+
+    private void printSummary(KubeRestoreService.Result result) {
+        var done =
+                change.dryRun
+                        ? "Nothing was changed. Would create %s (%d validated on the server)"
+                                .formatted(
+                                        Text.count(
+                                                result.count(Action.CREATE)
+                                                        + result.count(Action.VALIDATED),
+                                                "object"),
+                                        result.count(Action.VALIDATED))
+                        : "Created " + Text.count(result.count(Action.CREATED), "object");
+        terminal()
+                .data(
+                        "%s; %d already existed, %d skipped, %d failed"
+                                .formatted(
+                                        done,
+                                        result.count(Action.EXISTS),
+                                        result.count(Action.SKIPPED),
+                                        result.count(Action.FAILED)));
+        result.items().stream()
+                .filter(item -> item.action() == Action.FAILED)
+                .forEach(item ->
+                        terminal()
+                                .data(
+                                        Text.printable(
+                                                "Cannot restore %s: %s"
+                                                        .formatted(item.object(), item.detail()))));
+    }
+}

@@ -1,0 +1,539 @@
+package dev.quorate.tests.adoption;
+
+import static dev.quorate.tests.adoption.AdoptedCluster.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.AppContext;
+import dev.quorate.app.activity.ActivityService;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Ports;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.hosts.ControlPlane;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// Deletes and restores objects on a real control plane. Each test has its own namespace.
+class KubeRestoreIT {
+    private static final JsonMapper JSON = new JsonMapper();
+    private static final String PASSWORD = "correct-horse-2207";
+    private static final String POD = "{containers: [{name: main, image: localhost/none}]}";
+
+    @RegisterExtension private static final Quorate quorate = Quorate.forTheClass();
+
+    @TempDir private static Path directory;
+    private static ControlPlane plane;
+    private static AdoptedCluster prod;
+
+    @BeforeAll
+    static void start() throws Exception {
+        plane = ControlPlane.start(directory);
+        plane.apply(definition("Widget"));
+        prod = new AdoptedCluster(quorate, plane.etcd(), directory);
+        prod.startDaemon();
+    }
+
+    @AfterAll
+    static void stop() {
+        if (plane != null) {
+            plane.close();
+        }
+    }
+
+    @Test
+    void restoresADeletedNamespace() throws Exception {
+        create(
+                "shop",
+                """
+                {apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 2, selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}, spec: %s}}}
+                {apiVersion: v1, kind: Service, metadata: {name: web}, spec: {type: NodePort, selector: {app: web}, ports: [{port: 80}]}}
+                {apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {color: blue}}
+                {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: %s}}
+                {apiVersion: v1, kind: ServiceAccount, metadata: {name: default}, imagePullSecrets: [{name: db}]}
+                {apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: reader}, rules: [{apiGroups: [""], resources: [pods], verbs: [get]}]}
+                {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: reader}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: reader}, subjects: [{kind: ServiceAccount, name: default}]}
+                {apiVersion: example.com/v1, kind: Widget, metadata: {name: gear}, spec: {teeth: 12}}
+                """
+                        .formatted(POD, PASSWORD));
+        own("shop", "configmap/settings", "widget/gear");
+        await("the Pods", () -> get("shop", "pods").path("items").size(), pods -> pods == 2);
+        var before = contents("shop");
+        delete("namespace", "shop");
+
+        var deleted = quorate.succeed("kube", "deleted", "-c", "prod", "--since", "1h");
+        assertThat(deleted.out().lines().filter(line -> line.contains("shop")))
+                .singleElement()
+                .asString()
+                .matches("\\S+ +9 +\\d+ +namespace shop");
+        assertThat(incident("namespace shop").path("restore").asString())
+                .isEqualTo("quorate kube restore -c prod --namespace shop");
+
+        restore("-n", "shop").expect(7);
+        var withoutKey =
+                quorate.run(
+                                "kube",
+                                "restore",
+                                "-c",
+                                "prod",
+                                "-n",
+                                "shop",
+                                "--kubeconfig",
+                                plane.kubeconfig().toString(),
+                                "--yes")
+                        .expect(3);
+        assertThat(withoutKey.out())
+                .contains("Created 8 objects", "Cannot restore secrets/db: encrypted with aescbc");
+        var rerun = restore("-n", "shop", "--yes").expect(0);
+        assertThat(rerun.out()).contains("Created 1 object; 8 already existed");
+        assertThat(rerun.toString()).doesNotContain(PASSWORD);
+
+        awaitGarbageCollector("shop");
+        await("new Pods", () -> get("shop", "pods").path("items").size(), pods -> pods == 2);
+        assertThat(contents("shop")).isEqualTo(before);
+        assertThat(get("shop", "configmap/settings").at("/metadata/ownerReferences/0/uid"))
+                .isEqualTo(get("shop", "widget/gear").at("/metadata/uid"));
+
+        var keys =
+                quorate.succeed(
+                        "restore",
+                        "keys",
+                        "-c",
+                        "prod",
+                        "--prefix",
+                        "/registry/secrets/shop/",
+                        "--before-delete",
+                        "/registry/namespaces/shop");
+        assertThat(keys.out()).contains("/registry/secrets/shop/db");
+        assertThat(keys.err()).contains("Kubernetes began to delete the object");
+    }
+
+    @Test
+    @Tag("full")
+    void plansTheRestoreOfANamespaceOnTheTimeline() throws Exception {
+        create(
+                "spike",
+                IntStream.range(0, 500)
+                        .mapToObj(i ->
+                                "{apiVersion: v1, kind: ConfigMap, metadata: {name: c%d}}\n"
+                                        .formatted(i))
+                        .collect(Collectors.joining()));
+        var start = Instant.now();
+        delete("namespace", "spike");
+        var activity =
+                new ActivityService(
+                        new AppContext(quorate.environment(), InstantSource.system()),
+                        AgeIdentities.NONE);
+
+        var plan =
+                await(
+                        "the plan",
+                        () -> activity.planBeforeDeletions("prod", start, Instant.now()),
+                        found ->
+                                found.commands()
+                                        .getFirst()
+                                        .description()
+                                        .contains("namespace spike (502 objects)"));
+
+        assertThat(plan.commands()).noneMatch(each -> each.command().contains("restore keys"));
+        assertThat(run(plan.commands().getFirst().command()).expect(0).out())
+                .contains("Created 502 objects");
+    }
+
+    @Test
+    @Tag("full")
+    void bindsClaimsToSurvivingVolumesAndSkipsFinishedPods() throws Exception {
+        var volume =
+                "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {capacity:"
+                        + " {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /none},"
+                        + " claimRef: {namespace: data, name: %<s}}}\n";
+        var claim =
+                "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s}, spec:"
+                    + " {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n";
+        var pod = "{apiVersion: v1, kind: Pod, metadata: {name: %s}, spec: " + POD + "}\n";
+        create(
+                "data",
+                volume.formatted("retained")
+                        + volume.formatted("lost")
+                        + claim.formatted("retained")
+                        + claim.formatted("lost")
+                        + pod.formatted("bare")
+                        + pod.formatted("done")
+                        + "{apiVersion: batch/v1, kind: Job, metadata: {name: import}, spec:"
+                        + " {template: {spec: {restartPolicy: Never, containers: [{name: main,"
+                        + " image: localhost/none}]}}}}\n");
+        plane.kubectl(
+                "patch",
+                "-n",
+                "data",
+                "pod/done",
+                "--subresource=status",
+                "-p",
+                "{\"status\": {\"phase\": \"Succeeded\"}}");
+        plane.kubectl(
+                "wait",
+                "-n",
+                "data",
+                "pvc",
+                "--all",
+                "--for=jsonpath={.status.phase}=Bound",
+                "--timeout=2m");
+        delete("namespace", "data");
+        delete("pv", "lost");
+
+        var restored = restore("-n", "data", "--yes").expect(0);
+
+        assertThat(restored.err())
+                .contains("persistentvolumeclaims/lost: starts empty")
+                .containsPattern("skip +data +pods/done +finished");
+        await(
+                "the binding",
+                () -> get("data", "pvc/retained").at("/status/phase").asString(),
+                "Bound"::equals);
+        assertThat(get("data", "pvc/retained").at("/spec/volumeName").asString())
+                .isEqualTo("retained");
+        assertThat(get("data", "pvc/lost").path("spec").has("volumeName")).isFalse();
+        assertThat(plane.kubectl("get", "-n", "data", "pods,jobs", "-o", "name"))
+                .contains("pod/bare", "job.batch/import")
+                .doesNotContain("pod/done");
+    }
+
+    @Test
+    @Tag("full")
+    void refusesWhileTheNamespaceIsTerminating() throws Exception {
+        create(
+                "stuck",
+                "{apiVersion: v1, kind: ConfigMap, metadata: {name: held, finalizers:"
+                        + " [example.com/hold]}}\n");
+        delete("namespace", "stuck", "--wait=false");
+
+        restore("-n", "stuck", "--yes").expectRefusal(6, "still terminating");
+        incident("namespace stuck (terminating)");
+        long terminating = prod.assertArchivesWrites();
+
+        plane.kubectl(
+                "patch",
+                "-n",
+                "stuck",
+                "configmap/held",
+                "--type=merge",
+                "-p",
+                "{\"metadata\": {\"finalizers\": null}}");
+        delete("namespace", "stuck", "--ignore-not-found");
+        restore("-n", "stuck", "--yes", "--to-revision", Long.toString(terminating))
+                .expectRefusal(6, "already terminating");
+        assertThat(restore("-n", "stuck", "--dry-run").expect(0).out())
+                .contains("Would create 3 objects (1 validated");
+        restore("-n", "stuck", "--yes").expect(0);
+        assertThat(get("stuck", "configmap/held").at("/metadata/finalizers/0").asString())
+                .isEqualTo("example.com/hold");
+    }
+
+    @Test
+    @Tag("full")
+    void restoresOneObjectAndReportsRejections() throws Exception {
+        var service =
+                "{apiVersion: v1, kind: Service, metadata: {name: %s}, spec: {type: NodePort,"
+                        + " ports: [{port: 80, nodePort: 30007}]}}\n";
+        create(
+                "single",
+                service.formatted("old")
+                        + "{apiVersion: v1, kind: ConfigMap, metadata: {name: owned}}\n"
+                        + "{apiVersion: v1, kind: ConfigMap, metadata: {name: other}}\n");
+        own("single", "configmap/owned", "service/old");
+        delete("-n", "single", "service/old", "configmap/other", "--cascade=foreground");
+        plane.apply(documents("single", service.formatted("new")));
+        plane.kubectl("create", "quota", "none", "-n", "single", "--hard=services=1");
+
+        assertThat(restore("service/old", "-n", "single", "--dry-run").expect(3).out())
+                .contains("Cannot restore services/old", "quota");
+        assertThat(restore("service/old", "-n", "single", "--yes").expect(3).err())
+                .contains("no reference to its owner Service/old");
+        delete("-n", "single", "quota/none");
+        assertThat(restore("service/old", "-n", "single", "--yes").expect(0).err())
+                .contains("gets new node ports");
+
+        var owned = get("single", "configmap/owned");
+        assertThat(owned.at("/metadata/ownerReferences/0/uid"))
+                .isEqualTo(get("single", "service/old").at("/metadata/uid"));
+        assertThat(owned.toString()).doesNotContain("owners-pending");
+        assertThat(plane.kubectl("get", "-n", "single", "configmaps")).doesNotContain("other");
+        restore("service/none", "-n", "single").expectRefusal(8, "no deletion of service/none");
+    }
+
+    @Test
+    @Tag("full")
+    void restoresADefinitionWithItsCustomResources() throws Exception {
+        plane.apply(definition("Gadget"));
+        plane.kubectl("wait", "crd/gadgets.example.com", "--for=condition=Established");
+        create(
+                "lab",
+                "{apiVersion: example.com/v1, kind: Gadget, metadata: {name: a}, spec: {size:"
+                        + " 3}}\n");
+        delete("crd/gadgets.example.com");
+
+        run(incident("customresourcedefinitions.apiextensions.k8s.io/gadgets.example.com")
+                        .path("restore")
+                        .asString())
+                .expect(0);
+
+        assertThat(get("lab", "gadget/a").at("/spec/size").asInt()).isEqualTo(3);
+    }
+
+    @Test
+    @Tag("full")
+    void includesObjectsThatWereDeletedJustBeforeTheirNamespace() throws Exception {
+        create("early", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
+        delete("-n", "early", "configmap/a", "namespace/early");
+        run(incident("namespace early").path("restore").asString()).expect(0);
+        assertThat(get("early", "configmap/a").at("/metadata/name").asString()).isEqualTo("a");
+    }
+
+    @Test
+    @Tag("full")
+    void refusesRawKeysUnlessOverridden() throws Exception {
+        create(
+                "raw",
+                "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n"
+                        + "{apiVersion: v1, kind: ConfigMap, metadata: {name: b}}\n");
+        var uid = get("raw", "configmap/b").at("/metadata/uid");
+        delete("-n", "raw", "configmap/a", "configmap/b");
+        var command =
+                "restore keys -c prod --into prod --yes --key /registry/configmaps/raw/%s"
+                        + " --before-delete /registry/configmaps/raw/%<s";
+
+        var refused =
+                quorate.run(command.formatted("a").split(" "))
+                        .expectRefusal(6, "bypasses the API server");
+        run(refused.err().substring(refused.err().indexOf("quorate kube restore")).strip())
+                .expect(0);
+        quorate.succeed(
+                (command.formatted("b") + " --override kubernetes-keys --reason test").split(" "));
+
+        assertThat(get("raw", "configmap/a").at("/metadata/name").asString()).isEqualTo("a");
+        await(
+                "the raw key",
+                () -> get("raw", "configmaps").findValues("uid"),
+                uids -> uids.contains(uid));
+    }
+
+    @Test
+    @Tag("full")
+    void restoresTheBackupOfAnotherClusterOnlyAfterConfirmationByName() throws Exception {
+        create("moved", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
+        // For one revision, the history is that of a cluster with another UID.
+        var key = "/registry/namespaces/kube-system";
+        long foreign =
+                prod.put(
+                        key,
+                        "{\"apiVersion\": \"v1\", \"kind\": \"Namespace\", \"metadata\": {\"name\":"
+                                + " \"kube-system\", \"uid\": \"other\"}}");
+        delete("-n", "moved", "configmap/a");
+        quorate.succeed(
+                "restore keys -c prod --into prod --yes --key %s --to-revision %d --on-conflict overwrite --override kubernetes-keys --reason test"
+                        .formatted(key, foreign - 1)
+                        .split(" "));
+
+        restore("-n", "moved", "--yes", "--to-revision", Long.toString(foreign))
+                .expectRefusal(
+                        7, "may be another cluster", "other in the backup", "--confirm test");
+        restore("-n", "moved", "--to-revision", Long.toString(foreign), "--confirm", "test")
+                .expect(0);
+
+        assertThat(get("moved", "configmap/a").at("/metadata/name").asString()).isEqualTo("a");
+    }
+
+    @Test
+    @Tag("full")
+    void logsInWithACredentialPlugin() throws Exception {
+        create("login", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
+        var token = plane.kubectl("create", "token", "default", "-n", "login").strip();
+        delete("-n", "login", "configmap/a");
+        var user =
+                "users: [{name: admin, user: {exec: {apiVersion: client.authentication.k8s.io/v1,"
+                        + " command: echo, args: ['{\"status\": {\"token\": \"%s\"}}']}}}]";
+        var file = directory.resolve("plugin.conf");
+        var command =
+                ("kube restore -c prod configmap/a -n login --yes --kubeconfig " + file).split(" ");
+
+        Files.writeString(file, "users: [{token: " + token);
+        assertThat(quorate.run(command).expectRefusal(2, "invalid YAML").err())
+                .doesNotContain(token.substring(0, 10));
+        Files.writeString(
+                file,
+                Files.readString(plane.kubeconfig())
+                        .replaceFirst("127.0.0.1:\\d+", "127.0.0.1:" + Ports.free()));
+        quorate.run(command).expectRefusal(1, "cannot use the API server", "connection refused");
+        Files.writeString(
+                file,
+                Files.readString(plane.kubeconfig())
+                        .replaceFirst("users:.*", user.formatted("wrong")));
+        quorate.run(command).expectRefusal(1, "401 Unauthorized");
+        Files.writeString(
+                file,
+                Files.readString(plane.kubeconfig())
+                        .replaceFirst("users:.*", user.formatted(token)));
+        assertThat(quorate.succeed(command).out()).contains("Created 1 object");
+    }
+
+    private static String definition(String kind) {
+        return """
+        apiVersion: apiextensions.k8s.io/v1
+        kind: CustomResourceDefinition
+        metadata: {name: %2$ss.example.com}
+        spec:
+          group: example.com
+          scope: Namespaced
+          names: {kind: %1$s, plural: %2$ss}
+          versions:
+          - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
+        """
+                .formatted(kind, kind.toLowerCase(Locale.ROOT));
+    }
+
+    /// @param objects one object per line
+    private static void create(String namespace, String objects) throws Exception {
+        plane.kubectl("create", "namespace", namespace);
+        plane.kubectl("wait", "-n", namespace, "serviceaccount/default", "--for=create");
+        plane.apply(documents(namespace, objects));
+    }
+
+    private static String documents(String namespace, String objects) {
+        return objects.lines()
+                .map(line ->
+                        "---\n"
+                                + line.replaceFirst(
+                                        "metadata: \\{", "$0namespace: " + namespace + ", ")
+                                + "\n")
+                .collect(Collectors.joining());
+    }
+
+    private static void own(String namespace, String object, String ownerName) throws Exception {
+        var owner = get(namespace, ownerName);
+        var patch =
+                "{\"metadata\": {\"ownerReferences\": [{\"apiVersion\": %s, \"kind\": %s, \"name\":"
+                        + " %s, \"uid\": %s, \"blockOwnerDeletion\": true}]}}";
+        plane.kubectl(
+                "patch",
+                "-n",
+                namespace,
+                object,
+                "--type=merge",
+                "-p",
+                patch.formatted(
+                        owner.path("apiVersion"),
+                        owner.path("kind"),
+                        owner.at("/metadata/name"),
+                        owner.at("/metadata/uid")));
+    }
+
+    /// Deletes objects, and waits until that is archived.
+    private static void delete(String... arguments) throws Exception {
+        plane.kubectl(
+                Stream.concat(Stream.of("delete"), Stream.of(arguments)).toArray(String[]::new));
+        long revision = prod.put("/marker", "");
+        await(
+                "the archive",
+                () ->
+                        quorate.run(
+                                        "restore",
+                                        "plan",
+                                        "-c",
+                                        "prod",
+                                        "--to-revision",
+                                        Long.toString(revision))
+                                .exitCode(),
+                code -> code == 0);
+    }
+
+    /// Waits until the garbage collector has deleted an object whose owner has an unknown UID.
+    private static void awaitGarbageCollector(String namespace) throws Exception {
+        plane.apply(
+                documents(
+                        namespace,
+                        "{apiVersion: v1, kind: ConfigMap, metadata: {name: orphan,"
+                            + " ownerReferences: [{apiVersion: example.com/v1, kind: Widget, name:"
+                            + " gear, uid: old}]}}"));
+        await(
+                "the garbage collector",
+                () -> plane.kubectl("get", "-n", namespace, "configmaps"),
+                names -> !names.contains("orphan"));
+    }
+
+    private static JsonNode get(String namespace, String what) throws Exception {
+        return JSON.readTree(plane.kubectl("get", "-n", namespace, what, "-o", "json"));
+    }
+
+    /// Returns the objects without the fields that the server assigns.
+    private static JsonNode contents(String namespace) throws Exception {
+        var items =
+                get(
+                                namespace,
+                                "deployments,services,configmaps,secrets,serviceaccounts,roles,rolebindings,widgets")
+                        .path("items");
+        for (var field :
+                List.of(
+                        "uid",
+                        "resourceVersion",
+                        "creationTimestamp",
+                        "generation",
+                        "status",
+                        "clusterIP",
+                        "clusterIPs")) {
+            while (items.findParent(field) instanceof ObjectNode parent) {
+                parent.remove(field);
+            }
+        }
+        return items;
+    }
+
+    private static JsonNode incident(String summary) {
+        var found = quorate.succeed("kube", "deleted", "-c", "prod", "-o", "json").json();
+        return found.path("items")
+                .valueStream()
+                .filter(item -> item.path("summary").asString().equals(summary))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(summary + " is not in " + found));
+    }
+
+    private static CommandRun restore(String... arguments) {
+        var options =
+                Stream.of(
+                        "kube",
+                        "restore",
+                        "-c",
+                        "prod",
+                        "--kubeconfig",
+                        plane.kubeconfig().toString(),
+                        "--encryption-config",
+                        plane.encryptionConfig().toString());
+        return quorate.run(Stream.concat(options, Stream.of(arguments)).toArray(String[]::new));
+    }
+
+    /// Runs a command that Quorate suggested.
+    private static CommandRun run(String suggested) {
+        assertThat(suggested).startsWith("quorate kube restore -c prod ");
+        return restore(
+                (suggested.substring("quorate kube restore -c prod ".length()) + " --yes")
+                        .split(" "));
+    }
+}
