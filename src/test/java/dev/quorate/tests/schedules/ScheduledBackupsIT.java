@@ -102,7 +102,7 @@ class ScheduledBackupsIT {
     }
 
     /// Asserts that the exported metrics are exactly the documented ones, except for those that
-    /// exist only during a failure or with an S3 store.
+    /// exist only during a failure, with an S3 store or with notification channels.
     private static void expectDocumentedMetrics(int port) throws Exception {
         var documented =
                 ROW.matcher(Files.readString(PAGE))
@@ -112,6 +112,7 @@ class ScheduledBackupsIT {
                                 !Set.of(
                                                 "quorate_member_alarm",
                                                 "quorate_auto_repair_blocked",
+                                                "quorate_notifications_queued",
                                                 "quorate_clock_skew_seconds")
                                         .contains(name))
                         .collect(Collectors.toSet());
