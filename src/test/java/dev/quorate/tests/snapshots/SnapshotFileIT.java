@@ -277,7 +277,7 @@ class SnapshotFileIT {
     }
 
     @Test
-    void restoresAFileIntoANewCluster() throws Exception {
+    void restoresFileIntoNewCluster() throws Exception {
         quorate.succeed(
                 "restore",
                 "run",
