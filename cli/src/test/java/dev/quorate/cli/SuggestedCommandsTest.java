@@ -76,7 +76,7 @@ class SuggestedCommandsTest {
     @Test
     void findsWrongVerbsWrongOptionsAndMissingArguments() {
         var source =
-                "f(\"quorate member aside list\\nquorate backup now\" + \" --force -c \" + name,"
+                "f(\"quorate member bogus list\\nquorate backup now\" + \" --force -c \" + name,"
                         + " \"run `quorate cluster scale -c %s`\")";
 
         assertThat(commandsIn(source)).hasSize(3).allMatch(command -> problem(command).isPresent());
