@@ -171,7 +171,8 @@ public record AdoptionService(AppContext app) {
                             spec.caFile(),
                             spec.client(),
                             login,
-                            spec.installation()),
+                            spec.installation(),
+                            spec.hosts()),
                     app.clock());
         } finally {
             Files.deleteIfExists(file);

@@ -18,8 +18,8 @@ import java.util.Optional;
 /// @param drills the schedule of restore drills; empty if none are scheduled
 /// @param defrag scheduled defragmentation, if enabled
 /// @param endpointsHook the program and arguments to run when the voters change; empty for none
-/// @param external present for a cluster that Quorate does not manage. It has no hosts, and its
-///   `version`, `members`, `etcd`, `tls` and `replacement` are meaningless.
+/// @param external present for a cluster that Quorate does not manage. Its hosts are in
+///   [ExternalSpec], and its `version`, `members`, `etcd`, `tls` and `replacement` are meaningless.
 public record ClusterSpec(
         String name,
         EtcdVersion version,
@@ -309,6 +309,11 @@ public record ClusterSpec(
                 defrag,
                 endpointsHook,
                 external);
+    }
+
+    /// Returns the hosts on which Quorate may run commands, including those of an external cluster.
+    public List<HostSpec> accessibleHosts() {
+        return external.map(ExternalSpec::hosts).orElse(hosts);
     }
 
     /// Returns whether any host is another machine.

@@ -1,5 +1,7 @@
 package dev.quorate.manager.spec;
 
+import dev.quorate.manager.spec.value.HostPath;
+
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,15 +17,41 @@ import java.util.Optional;
 /// @param client the client certificate, if etcd requires one
 /// @param login the etcd user, if authentication is enabled
 /// @param installation selects the restore procedure in the runbook
+/// @param hosts the nodes on which Quorate may run commands; see [#host]
 public record ExternalSpec(
         List<URI> endpoints,
         Optional<Path> caFile,
         Optional<ClientCertificate> client,
         Optional<Login> login,
-        Installation installation) {
+        Installation installation,
+        List<HostSpec> hosts) {
 
     public ExternalSpec {
         endpoints = List.copyOf(endpoints);
+        hosts = List.copyOf(hosts);
+    }
+
+    /// Creates settings without hosts.
+    public ExternalSpec(
+            List<URI> endpoints,
+            Optional<Path> caFile,
+            Optional<ClientCertificate> client,
+            Optional<Login> login,
+            Installation installation) {
+        this(endpoints, caFile, client, login, installation, List.of());
+    }
+
+    /// Returns a node of an external cluster. Its ports and data directory are placeholders: only
+    /// etcd's configuration on the node has the real values.
+    ///
+    /// @param ssh empty for this machine
+    public static HostSpec host(String name, String address, Optional<SshTarget> ssh) {
+        return new HostSpec(
+                name, address, "", ssh, 2379, 2380, new HostPath("/var/lib/etcd"), false);
+    }
+
+    public ExternalSpec withHosts(List<HostSpec> wanted) {
+        return new ExternalSpec(endpoints, caFile, client, login, installation, wanted);
     }
 
     /// A PEM certificate and its private key.

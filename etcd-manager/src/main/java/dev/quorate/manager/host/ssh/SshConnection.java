@@ -24,7 +24,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/// Runs shell scripts as root on one server, with the system's OpenSSH client.
+/// Runs shell scripts as root on one server, with the system's OpenSSH client. For a local host,
+/// `sh` takes the place of `ssh`.
 ///
 /// Calls share one connection, also between processes. The remote command line is a constant. The
 /// script and its arguments are sent on standard input, and the arguments are never evaluated.
@@ -61,6 +62,7 @@ public final class SshConnection {
     private static final long POLL_MILLIS = 5;
 
     private final SshTarget target;
+    private final boolean local;
     private final Path stateRoot;
     private final SshFailures failures;
 
@@ -80,10 +82,10 @@ public final class SshConnection {
     /// @param specOption selects the host's spec in the `quorate host trust` command of a remedy,
     ///   such as `-c prod`
     public SshConnection(HostSpec host, Path stateRoot, String specOption) {
-
-        this.target = host.ssh().orElseThrow();
+        this.target = host.ssh().orElse(SshTarget.of(host.address()));
+        this.local = host.local();
         this.stateRoot = stateRoot.toAbsolutePath();
-        this.failures = new SshFailures(target, host.name(), specOption, knownHosts());
+        this.failures = new SshFailures(target, local, host.name(), specOption, knownHosts());
     }
 
     /// Returns the file in which this host's key is recorded.
@@ -168,7 +170,11 @@ public final class SshConnection {
         var begun = System.nanoTime();
         Process process;
         try {
-            var builder = new ProcessBuilder(command());
+            var builder = new ProcessBuilder(local ? List.of("/bin/sh", "-c", COMMAND) : command());
+            if (local) {
+                // As with ssh, variables such as ETCDCTL_ENDPOINTS must not reach the script.
+                builder.environment().keySet().retainAll(List.of("PATH"));
+            }
             outputFile.ifPresent(file -> builder.redirectOutput(file.toFile()));
             process = builder.start();
         } catch (IOException missing) {

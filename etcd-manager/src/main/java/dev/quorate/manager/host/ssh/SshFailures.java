@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
 
 /// Turns the debug log of a failed `ssh` into an exception. Only a silent machine gives a
 /// [ConnectException].
-record SshFailures(SshTarget target, String host, String specOption, Path knownHosts) {
+record SshFailures(
+        SshTarget target, boolean local, String host, String specOption, Path knownHosts) {
 
     private static final String UNCHANGED = "The command did not run on the host.";
     private static final String UNKNOWN =
@@ -44,6 +45,12 @@ record SshFailures(SshTarget target, String host, String specOption, Path knownH
     /// @param log the standard error of an ssh that exited before the script started
     IOException notStarted(String log) {
         var reason = lastLine(log);
+        if (local) {
+            return failure(
+                    ErrorCode.SSH_SUDO_FAILED,
+                    reason,
+                    "run the same command as root, or allow sudo without a password");
+        }
         if (log.contains(SshConnection.LOGGED_IN) && reason.contains("sudo")) {
             return failure(
                     ErrorCode.SSH_SUDO_FAILED,
@@ -112,7 +119,10 @@ record SshFailures(SshTarget target, String host, String specOption, Path knownH
     }
 
     SshException lost() {
-        return unfinished(Failure.HOST_ACCESS, ErrorCode.SSH_FAILED, "the connection was lost");
+        return unfinished(
+                Failure.HOST_ACCESS,
+                ErrorCode.SSH_FAILED,
+                local ? "the command was aborted" : "the connection was lost");
     }
 
     SshException noClient(IOException cause) {
@@ -190,6 +200,9 @@ record SshFailures(SshTarget target, String host, String specOption, Path knownH
     }
 
     private String problem(String reason) {
+        if (local) {
+            return "cannot run a command as root on this machine: " + reason;
+        }
         var name = Text.host(target.host());
         return "SSH to %s%s failed: %s"
                 .formatted(name, target.port().map(port -> ":" + port).orElse(""), reason);
@@ -197,6 +210,9 @@ record SshFailures(SshTarget target, String host, String specOption, Path knownH
 
     /// Returns the command with which an operator can try the login.
     String login() {
+        if (local) {
+            return "sudo -n";
+        }
         return "ssh -o GlobalKnownHostsFile="
                 + quoted(knownHosts)
                 + " "

@@ -1,5 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DataDirectory;
@@ -139,6 +140,10 @@ record HostDraft(
                 peerPort.orElseThrow(),
                 new HostPath(dataDir.orElseThrow().path().toString()),
                 draining);
+    }
+
+    HostSpec toExternal() {
+        return ExternalSpec.host(name.orElseThrow().text(), address.orElseThrow().text(), ssh);
     }
 
     private static Optional<HostAddress> address(Section host) {

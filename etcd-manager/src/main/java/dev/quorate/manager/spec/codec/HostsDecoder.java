@@ -8,6 +8,7 @@ import dev.quorate.manager.spec.yaml.SectionSchema;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Decodes `spec.hosts` and checks for conflicting names, ports and directories.
 final class HostsDecoder {
@@ -39,6 +40,22 @@ final class HostsDecoder {
         this.store = store;
     }
 
+    /// Returns the hosts of an external cluster, which are optional.
+    static List<HostDraft> ofExternal(Section spec) {
+        if (!spec.has("hosts")) {
+            spec.field("ssh")
+                    .ifPresent(field ->
+                            field.refuseKey(
+                                    "has no effect without hosts", "add hosts, or remove it"));
+            return List.of();
+        }
+        var unused = Optional.of(DataDirectory.parse("/var/lib/etcd"));
+        var defaults = new HostDefaults(Optional.empty(), Optional.empty(), unused, false, false);
+        return new HostsDecoder(spec, defaults, Optional.empty(), "", Optional.empty())
+                .hosts()
+                .orElse(List.of());
+    }
+
     /// Returns the hosts, or empty if the list is missing or invalid.
     Optional<List<HostDraft>> hosts() {
         var sections = spec.requireSections("hosts", SectionSchema.HOST, HOSTS_REMEDY);
@@ -59,15 +76,26 @@ final class HostsDecoder {
                         .map(host -> HostDraft.read(host, defaults, ssh, cluster, local))
                         .toList();
         for (var i = 0; i < hosts.size(); i++) {
+            if (spec.has("external")) {
+                Stream.of("zone", "clientPort", "peerPort", "dataDir", "draining")
+                        .map(hosts.get(i).section()::field)
+                        .flatMap(Optional::stream)
+                        .forEach(field ->
+                                field.refuseKey(
+                                        "does not apply to an external cluster", "remove it"));
+            }
             checkAlone(hosts.get(i));
             checkName(hosts.get(i), hosts.subList(0, i));
             var earlier = hosts.subList(0, i).stream().filter(hosts.get(i)::onSameMachine).toList();
-            if (hosts.get(i).ssh().isPresent() && !earlier.isEmpty()) {
+            if ((spec.has("external") || hosts.get(i).ssh().isPresent()) && !earlier.isEmpty()) {
                 hosts.get(i)
                         .section()
                         .refuse(
                                 "address",
-                                "is also the address of " + earlier.getFirst().label(),
+                                (hosts.get(i).ssh().isPresent()
+                                                ? "is also the address of "
+                                                : "is the same machine as ")
+                                        + earlier.getFirst().label(),
                                 "list each server once");
                 continue;
             }

@@ -116,22 +116,14 @@ public final class SpecDecoder {
     }
 
     private Optional<ClusterSpec> external(Optional<DnsLabel> name, Section section) {
-        for (var key :
-                List.of(
-                        "version",
-                        "members",
-                        "hosts",
-                        "etcd",
-                        "tls",
-                        "replacement",
-                        "ssh",
-                        "hooks")) {
+        for (var key : List.of("version", "members", "etcd", "tls", "replacement", "hooks")) {
             section.field(key)
                     .ifPresent(field ->
                             field.refuseKey("does not apply to an external cluster", "remove it"));
         }
         var external =
                 section.section("external", SectionSchema.EXTERNAL).map(ExternalDecoder::settings);
+        var hosts = HostsDecoder.ofExternal(section);
         var backup = new BackupDecoder(section.section("backup", SectionSchema.BACKUP)).settings();
         var objectives = objectives(section, backup);
         var drills = drills(section);
@@ -140,7 +132,11 @@ public final class SpecDecoder {
                 ? Optional.of(
                         external(
                                         name.orElseThrow().text(),
-                                        external.orElseThrow(),
+                                        external.orElseThrow()
+                                                .withHosts(
+                                                        hosts.stream()
+                                                                .map(HostDraft::toExternal)
+                                                                .toList()),
                                         backup,
                                         objectives,
                                         drills)

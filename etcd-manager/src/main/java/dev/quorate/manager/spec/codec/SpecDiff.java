@@ -78,11 +78,12 @@ public final class SpecDiff {
         fields.keySet().removeIf(name -> !name.startsWith(".spec."));
         var result = new LinkedHashMap<String, String>();
         fields.forEach((name, value) -> result.put(name.substring(".spec.".length()), value));
-        for (var host : spec.hosts()) {
-            if (other.host(host.name()).isEmpty()) {
+        for (var host : spec.accessibleHosts()) {
+            if (other.accessibleHosts().stream()
+                    .noneMatch(same -> same.name().equals(host.name()))) {
                 var path = "hosts[%s]".formatted(host.name());
                 result.keySet().removeIf(name -> name.startsWith(path));
-                result.put(path, host.clientUrl());
+                result.put(path, spec.external().isPresent() ? host.address() : host.clientUrl());
             }
         }
         // The order decides where members are placed.

@@ -65,10 +65,7 @@ public final class SpecWriter {
     private void managed(ClusterSpec spec) {
         field(1, "version", spec.version().toString());
         number(1, "members", spec.members());
-        open(1, "hosts");
-        var common = commonSsh(spec.hosts());
-        spec.hosts().forEach(host -> host(host, common));
-        ssh(1, "", common, SshTarget.of(""));
+        hosts(spec.hosts(), this::placement);
         etcd(spec.etcd());
         open(1, "tls");
         duration(2, "leafValidity", spec.tls().leafValidity());
@@ -107,6 +104,19 @@ public final class SpecWriter {
                     field(3, "passwordFile", login.passwordFile().toString());
                 });
         field(2, "installation", external.installation().label());
+        if (!external.hosts().isEmpty()) {
+            hosts(external.hosts(), _ -> {});
+        }
+    }
+
+    private void hosts(List<HostSpec> hosts, Consumer<HostSpec> moreFields) {
+        open(1, "hosts");
+        var common = commonSsh(hosts);
+        for (var host : hosts) {
+            host(host, common);
+            moreFields.accept(host);
+        }
+        ssh(1, "", common, SshTarget.of(""));
     }
 
     /// Returns the SSH settings that all servers share, so that a host added to a copy of the spec
@@ -161,6 +171,9 @@ public final class SpecWriter {
                 .ifPresentOrElse(
                         target -> ssh(3, host.address(), target, common),
                         () -> literal(3, "local", "true"));
+    }
+
+    private void placement(HostSpec host) {
         if (host.draining()) {
             literal(3, "draining", "true");
         }

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /// Tests the `external` section of a spec.
 class ExternalSpecTest {
@@ -27,6 +28,10 @@ class ExternalSpecTest {
                 tls: {caFile: /pki/ca.crt, certFile: /pki/a b.crt, keyFile: /pki/a.key}
                 auth: {user: root, passwordFile: /etc/password}
                 installation: kubeadm
+              ssh: {user: ops}
+              hosts:
+                - {name: cp1, address: cp1.example.com, local: true}
+                - {name: cp2, address: 192.0.2.12, ssh: {port: 2222}}
             """;
 
     @Test
@@ -36,6 +41,13 @@ class ExternalSpecTest {
 
         assertThat(spec.external().orElseThrow().endpoints())
                 .endsWith(URI.create("https://[::1]:2379"));
+        assertThat(spec.hosts()).isEmpty();
+        assertThat(spec.external().orElseThrow().hosts())
+                .extracting(host ->
+                        host.ssh()
+                                .map(ssh ->
+                                        ssh.user().orElseThrow() + ":" + ssh.port().orElseThrow()))
+                .containsExactly(Optional.empty(), Optional.of("ops:2222"));
         assertThat(spec.backup().archive()).isPresent();
         assertThat(READER.read("prod.yaml", written, SpecOrigin.USER).orThrow()).isEqualTo(spec);
         assertThat(
@@ -45,6 +57,18 @@ class ExternalSpecTest {
                                         InputFormat.JSON)
                                 .validate(written, InputFormat.YAML))
                 .isEmpty();
+    }
+
+    @Test
+    void showsAnAddedHostAsOneChange() {
+        var before = READER.read("prod.yaml", SPEC, SpecOrigin.USER).orThrow();
+        var added = SPEC + "    - {name: cp3, address: 192.0.2.13, ssh: {port: 2222}}\n";
+
+        assertThat(
+                        SpecDiff.between(
+                                before, READER.read("prod.yaml", added, SpecOrigin.USER).orThrow()))
+                .map(Object::toString)
+                .containsExactly("+ hosts[cp3]: 192.0.2.13");
     }
 
     @ParameterizedTest
@@ -61,6 +85,9 @@ class ExternalSpecTest {
                     /etc/password                 | secret                        | is not an absolute path
                     kubeadm                       | talos                         | is not a known installation
                     spec:                         | spec:~  members: 3            | does not apply to an external cluster
+                    ssh: {port: 2222}             | dataDir: /data                | does not apply to an external cluster
+                    ssh: {port: 2222}             | local: true                   | is the same machine as cp1
+                    name: cp2                     | name: cp1                     | is already the name
                     """)
     void rejectsInvalidSettingsWithoutRepeatingSecrets(String from, String to, String problem) {
         var problems = new SpecText(SPEC.replace(from, to.replace('~', '\n'))).problems();
