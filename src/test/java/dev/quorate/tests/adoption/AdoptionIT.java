@@ -277,6 +277,59 @@ class AdoptionIT {
     }
 
     @Test
+    void printsTheOwnersProcedureInsteadOfRestoringInPlace() throws Exception {
+        var procedures =
+                Map.of(
+                        "k3s", "k3s server --cluster-reset",
+                        "rke2", "rke2 server --cluster-reset",
+                        "kubespray", "--name m1",
+                        "debian", "DATA=/var/lib/etcd/default",
+                        "other", "systemctl stop etcd");
+        try (var etcd = etcd(Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            var inPlace = "restore run -c prod --latest --in-place ";
+            var installation = "other";
+            for (var procedure : procedures.entrySet()) {
+                prod.edit("installation: " + installation, "installation: " + procedure.getKey());
+                installation = procedure.getKey();
+
+                for (var option : List.of("--dry-run", "--confirm prod")) {
+                    var run = quorate.run((inPlace + option).split(" "));
+
+                    run.expectRefusal(6, "is external (%s)".formatted(installation));
+                    assertThat(run.out())
+                            .containsSubsequence(
+                                    "quorate restore run -c prod --latest --to-file"
+                                            + " prod-restored.db\n",
+                                    procedure.getValue());
+                }
+            }
+            var json = quorate.run((inPlace + "-o json").split(" ")).expect(6).json();
+            assertThat(json.findPath("procedure").path(1).asString())
+                    .endsWith("--to-file prod-restored.db");
+
+            prod.edit("installation: " + installation, "installation: kubeadm");
+            quorate.run((inPlace + "--dry-run").split(" "))
+                    .expectRefusal(
+                            6, "lists no hosts", "quorate cluster adopt prod --ssh 127.0.0.1");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ops@-oProxyCommand",
+                "ops@",
+                "a b",
+                "ops@127.0.0.1:70000",
+                "$(id)@127.0.0.1"
+            })
+    void rejectsAnInvalidSshDestination(String destination) {
+        quorate.run("cluster", "adopt", "prod", "--ssh=" + destination)
+                .expectRefusal(2, "is not of the form");
+    }
+
+    @Test
     void forgetsAClusterButKeepsItsBackups() throws Exception {
         try (var etcd = etcd(Transport.PLAIN)) {
             var prod = new AdoptedCluster(quorate, etcd, directory);

@@ -16,6 +16,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /// Runs the connection check or discovery in another JVM, for tests that need other privileges or
@@ -28,7 +29,7 @@ final class AdoptionProgram {
         try {
             if (arguments[0].startsWith("--")) {
                 var options = CommandLine.populateCommand(new ConnectionOptions(), arguments);
-                var spec = options.resolve(Map.of(), Path.of("unused")).spec();
+                var spec = options.resolve(Optional.empty(), Map.of(), Path.of("unused")).spec();
                 System.out.println(ConnectionCheck.run(spec, InstantSource.system()));
             } else {
                 System.out.println(new EtcdDiscovery(Path.of(arguments[0])).discover());

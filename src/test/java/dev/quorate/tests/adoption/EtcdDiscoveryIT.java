@@ -541,7 +541,7 @@ class EtcdDiscoveryIT {
                         Optional.empty(),
                         Optional.of("root"),
                         Optional.empty(),
-                        Optional.of(new EtcdDiscovery(root)));
+                        Optional.of(discover()));
         var variables =
                 Map.of("ETCDCTL_CACERT", "/of/another/cluster", "ETCDCTL_PASSWORD", "secret");
 

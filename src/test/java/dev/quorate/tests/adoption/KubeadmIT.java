@@ -9,12 +9,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 import dev.quorate.tests.hosts.DebianPackage;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.hosts.TestHost;
+import dev.quorate.tests.hosts.TestHosts;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
@@ -27,6 +30,8 @@ class KubeadmIT {
     private static final String KEYS =
             "export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s; "
                     .formatted(S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY);
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @TempDir private Path directory;
 
@@ -47,7 +52,9 @@ class KubeadmIT {
                                     "quorate cluster adopt prod --discover --store s3://etcd-backups --s3-endpoint %s --s3-path-style --yes"
                                             .formatted(s3.endpoint()))
                             .expect(0);
+            assertThat(adopted.out()).contains("Hosts      h1 (this machine)");
             run(node, "quorate daemon install --yes").expect(0);
+            adoptsOverSsh(kubernetes.hosts());
             // Otherwise the daemon's first snapshot could include the objects, and the archive
             // would go untested.
             await("the archiver to start")
@@ -140,6 +147,26 @@ class KubeadmIT {
             assertThat(run(node, "quorate dr runbook -c prod").expect(0).out())
                     .contains("kubeadm", "/etc/kubernetes/manifests", "etcdutl snapshot restore");
         }
+    }
+
+    private void adoptsOverSsh(TestHosts hosts) {
+        var login = TestHosts.USER + "@" + hosts.host(1).address();
+        quorate.succeed("host", "trust", "--ssh", login, "--yes");
+        var adopted =
+                quorate.succeed(
+                        "cluster",
+                        "adopt",
+                        "remote",
+                        "--ssh",
+                        login,
+                        "--ssh-key",
+                        hosts.identityFile().toString(),
+                        "--yes");
+        assertThat(adopted.err())
+                .contains(
+                        "(kubeadm static pod) on",
+                        "https://%s:2379".formatted(hosts.host(1).address()));
+        assertThat(adopted.out()).contains("verified: hashkv");
     }
 
     /// Also prints the command and its output, which the guides quote.

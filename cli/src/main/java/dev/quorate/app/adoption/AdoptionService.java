@@ -14,6 +14,8 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.SpecLoader;
+import dev.quorate.app.doctor.ServerCheck;
+import dev.quorate.app.doctor.Servers;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
@@ -44,8 +46,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// Starts, changes and stops the protection of external clusters. It never writes to etcd.
 public record AdoptionService(AppContext app) {
@@ -71,8 +76,8 @@ public record AdoptionService(AppContext app) {
 
     /// An adoption that has passed its checks.
     ///
-    /// @param password a password from the environment, to be saved in the state directory
-    public record Plan(Summary summary, ClusterSpec spec, Optional<String> password) {
+    /// @param secrets the credentials to save in the state directory, by file
+    public record Plan(Summary summary, ClusterSpec spec, Map<Path, String> secrets) {
         @Override
         public String toString() {
             return summary.toString();
@@ -105,26 +110,34 @@ public record AdoptionService(AppContext app) {
         return app.stateDirectory().clusterDirectory(name).passwordFile();
     }
 
-    /// Returns the spec for command-line options, with the default schedules and retention.
-    public static ClusterSpec spec(
+    /// Returns the spec for command-line options, with the default schedules and retention. If
+    /// nodes were discovered, an adopted cluster keeps the settings that no option names.
+    public ClusterSpec spec(
             String name,
             ExternalSpec external,
             Optional<StoreAddress> store,
-            List<String> recipients) {
-        var spec = SpecDecoder.external(name, external).withRecipients(recipients);
+            List<String> recipients)
+            throws IOException {
+        var base =
+                app.clusters()
+                        .adoptedSpec(name)
+                        .filter(_ -> !external.hosts().isEmpty())
+                        .map(stored -> stored.withExternal(external))
+                        .orElse(SpecDecoder.external(name, external));
+        var spec = recipients.isEmpty() ? base : base.withRecipients(recipients);
         return store.map(spec::withStore).orElse(spec);
     }
 
     /// Checks the name, access to etcd, and that the store has no backups of another cluster with
     /// this name.
-    public Plan plan(ClusterSpec requested, Optional<String> password, ProgressListener progress)
+    public Plan plan(ClusterSpec requested, Map<Path, String> secrets, ProgressListener progress)
             throws IOException, InterruptedException {
         var clusters = app.clusters();
         var spec = clusters.withDefaultStore(requested);
         clusters.requireAdoptable(spec);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
-            etcd = connect(spec.external().orElseThrow(), password);
+            etcd = connect(spec.external().orElseThrow(), secrets);
         }
         checkStore(spec, false, progress);
         var warnings = new ArrayList<>(etcd.warnings());
@@ -152,30 +165,55 @@ public record AdoptionService(AppContext app) {
                         encrypted,
                         warnings),
                 spec,
-                password);
+                secrets);
     }
 
-    /// Uses a temporary file for a new password, so that a failed check leaves nothing behind.
-    private ConnectionCheck.Result connect(ExternalSpec spec, Optional<String> password)
+    /// Uses temporary files for new secrets, so that a failed check leaves nothing behind.
+    private ConnectionCheck.Result connect(ExternalSpec spec, Map<Path, String> secrets)
             throws IOException, InterruptedException {
-        if (password.isEmpty()) {
-            return ConnectionCheck.run(spec, app.clock());
-        }
-        var file = ScratchDirectory.at(app.stateDirectory().scratch()).newFile();
+        var temporary = new HashMap<Path, Path>();
+        UnaryOperator<Path> staged = file -> temporary.getOrDefault(file, file);
         try {
-            DurableFiles.replaceWithoutSync(file, password.get().getBytes(StandardCharsets.UTF_8));
-            var login = spec.login().map(given -> new ExternalSpec.Login(given.user(), file));
+            for (var secret : secrets.entrySet()) {
+                var file = ScratchDirectory.at(app.stateDirectory().scratch()).newFile();
+                temporary.put(secret.getKey(), file);
+                DurableFiles.replaceWithoutSync(
+                        file, secret.getValue().getBytes(StandardCharsets.UTF_8));
+            }
             return ConnectionCheck.run(
                     new ExternalSpec(
                             spec.endpoints(),
-                            spec.caFile(),
-                            spec.client(),
-                            login,
-                            spec.installation(),
-                            spec.hosts()),
+                            spec.caFile().map(staged),
+                            spec.client()
+                                    .map(files ->
+                                            new ExternalSpec.ClientCertificate(
+                                                    staged.apply(files.certFile()),
+                                                    staged.apply(files.keyFile()))),
+                            spec.login()
+                                    .map(login ->
+                                            new ExternalSpec.Login(
+                                                    login.user(),
+                                                    staged.apply(login.passwordFile()))),
+                            spec.installation()),
                     app.clock());
+        } catch (OperatorException failed) {
+            var problem = failed.problem();
+            for (var file : temporary.entrySet()) {
+                problem = problem.replace(file.getValue().toString(), file.getKey().toString());
+            }
+            throw problem.equals(failed.problem())
+                    ? failed
+                    : new OperatorException(
+                            failed.failure(),
+                            failed.code(),
+                            problem,
+                            failed.unchanged(),
+                            failed.remedy(),
+                            failed);
         } finally {
-            Files.deleteIfExists(file);
+            for (var file : temporary.values()) {
+                Files.deleteIfExists(file);
+            }
         }
     }
 
@@ -240,7 +278,7 @@ public record AdoptionService(AppContext app) {
             throws IOException, InterruptedException {
         var spec = plan.spec();
         checkStore(spec, true, progress);
-        try (var cluster = app.clusters().adopt(spec, plan.password())) {
+        try (var cluster = app.clusters().adopt(spec, plan.secrets())) {
             record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
         }
         try (var scope = BackupScope.openForWriting(app, spec.name(), Optional.empty())) {
@@ -282,7 +320,11 @@ public record AdoptionService(AppContext app) {
         var current = cluster.spec();
         var desired = new SpecLoader(app, progress).readChange(file, cluster);
         try {
-            if (!desired.external().equals(current.external())) {
+            new ServerCheck(app, new Servers(desired, file)).requireLogins(current, progress);
+            // Hosts can be added while etcd is down, which is when a restore needs them.
+            if (!desired.external()
+                    .map(AdoptionService::connection)
+                    .equals(current.external().map(AdoptionService::connection))) {
                 ConnectionCheck.run(desired.external().orElseThrow(), app.clock())
                         .warnings()
                         .forEach(warning -> progress.note("warning: " + warning));
@@ -294,6 +336,10 @@ public record AdoptionService(AppContext app) {
             throw problem.withUnchanged("Nothing was changed.");
         }
         return desired;
+    }
+
+    private static ExternalSpec connection(ExternalSpec spec) {
+        return spec.withHosts(List.of());
     }
 
     /// Stores a spec from [#planChange]. A running daemon picks it up.
@@ -325,7 +371,7 @@ public record AdoptionService(AppContext app) {
         return cluster.record().state() != State.DESTROYED;
     }
 
-    /// Stops monitoring and backups, and deletes a saved password. The backups and their signing
+    /// Stops monitoring and backups, and deletes saved credentials. The backups and their signing
     /// key remain.
     public Outcome forget(Cluster cluster, Duration lockTimeout, Caller caller) throws IOException {
         var changed = isProtected(cluster);
@@ -336,6 +382,8 @@ public record AdoptionService(AppContext app) {
                 record(cluster, "forget", command, caller);
             }
             Files.deleteIfExists(cluster.state().passwordFile());
+            Files.deleteIfExists(cluster.state().copiedClientFile());
+            Files.deleteIfExists(cluster.state().copiedCaFile());
         }
         return new Outcome(cluster.name(), changed);
     }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Combines flags, discovery and etcdctl's variables into the settings of one connection. Flags
@@ -36,14 +37,14 @@ public final class ConnectionSettings {
     private ConnectionSettings(Flags flags, Map<String, String> variables) {
         this.flags = flags;
         this.variables = variables;
-        this.found = flags.discovery().map(EtcdDiscovery::discover);
+        this.found = flags.discovery();
         found.ifPresent(result -> notes.addAll(result.notes()));
     }
 
     /// The connection flags of the command line.
     ///
     /// @param endpoints comma-separated
-    /// @param discovery present with `--discover`
+    /// @param discovery present with `--discover` or `--ssh`
     public record Flags(
             Optional<String> endpoints,
             Optional<Path> caFile,
@@ -51,7 +52,7 @@ public final class ConnectionSettings {
             Optional<Path> keyFile,
             Optional<String> user,
             Optional<Path> passwordFile,
-            Optional<EtcdDiscovery> discovery) {}
+            Optional<EtcdDiscovery.Found> discovery) {}
 
     /// The settings to use.
     ///
@@ -101,7 +102,11 @@ public final class ConnectionSettings {
         var hasFiles = ca.isPresent() || cert.isPresent();
         var endpoints =
                 flags.endpoints()
-                        .or(() -> discovered.map(spec -> spec.endpoints().getFirst().toString()))
+                        .or(() ->
+                                discovered.map(spec ->
+                                        spec.endpoints().stream()
+                                                .map(URI::toString)
+                                                .collect(Collectors.joining(","))))
                         .or(() -> variable("ENDPOINTS"))
                         // etcdctl's default, which commands for kubeadm often rely on.
                         .or(() -> Optional.of("127.0.0.1:2379").filter(_ -> hasFiles))
@@ -131,10 +136,15 @@ public final class ConnectionSettings {
                         cert.filter(_ -> tls)
                                 .map(file -> new ClientCertificate(file, key.orElseThrow())),
                         user.map(name ->
-                                new Login(
-                                        name,
-                                        passwordFile.orElseThrow().toAbsolutePath().normalize())),
-                        discovered.map(ExternalSpec::installation).orElse(Installation.OTHER));
+                                        new Login(
+                                                name,
+                                                passwordFile
+                                                        .orElseThrow()
+                                                        .toAbsolutePath()
+                                                        .normalize()))
+                                .or(() -> discovered.flatMap(ExternalSpec::login)),
+                        discovered.map(ExternalSpec::installation).orElse(Installation.OTHER),
+                        discovered.map(ExternalSpec::hosts).orElse(List.of()));
         var source =
                 Stream.concat(
                                 found.map(EtcdDiscovery.Found::source).stream(),

@@ -10,7 +10,6 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,12 +20,15 @@ import java.util.stream.Stream;
 /// Derives the settings of a client from the settings of an etcd server.
 final class DiscoveredSpec {
     private final EtcdSettings settings;
+    private final NodeFiles files;
     private final Function<Path, Optional<Path>> hostPath;
     private final List<String> notes = new ArrayList<>();
 
     /// @param hostPath translates the paths in the settings
-    DiscoveredSpec(EtcdSettings settings, Function<Path, Optional<Path>> hostPath) {
+    DiscoveredSpec(
+            EtcdSettings settings, NodeFiles files, Function<Path, Optional<Path>> hostPath) {
         this.settings = settings;
+        this.files = files;
         this.hostPath = hostPath;
     }
 
@@ -46,14 +48,17 @@ final class DiscoveredSpec {
         Optional<ClientCertificate> client = Optional.empty();
         if (!secure.isEmpty()) {
             var server = file("cert-file");
-            url = server.flatMap(file -> covered(file, candidates)).orElse(url);
+            url =
+                    server.filter(_ -> !(files instanceof SshFiles))
+                            .flatMap(file -> covered(file, candidates))
+                            .orElse(url);
             ca =
                     file("trusted-ca-file")
                             .or(() ->
                                     server.flatMap(file ->
                                             Stream.of("ca.crt", "ca.pem")
                                                     .map(file::resolveSibling)
-                                                    .filter(Files::exists)
+                                                    .filter(files::isVisible)
                                                     .findFirst()));
             if (ca.isEmpty()) {
                 notes.add(
@@ -67,7 +72,19 @@ final class DiscoveredSpec {
         return new EtcdDiscovery.Found(
                 new ExternalSpec(List.of(url), ca, client, Optional.empty(), installation),
                 source,
-                notes);
+                notes,
+                settings.get("name"),
+                advertised(url.getScheme()));
+    }
+
+    private Optional<URI> advertised(String scheme) {
+        return settings.urls("advertise-client-urls").stream()
+                .filter(url ->
+                        url.getScheme().equals(scheme)
+                                && !url.getHost()
+                                        .matches("localhost|127\\..*|0\\.0\\.0\\.0|\\[::1?]"))
+                .map(url -> URI.create(scheme + "://" + Endpoint.of(url)))
+                .findFirst();
     }
 
     private Optional<Path> file(String name) {
@@ -122,9 +139,14 @@ final class DiscoveredSpec {
                         pair(server, "healthcheck-client.crt", "healthcheck-client.key"),
                         pair(server, kubespray + ".pem", kubespray + "-key.pem"),
                         pair(server, "client.crt", "client.key"))
-                .filter(pair -> Files.exists(pair.certFile()) && Files.exists(pair.keyFile()))
+                .filter(pair -> files.isVisible(pair.certFile()) && files.isVisible(pair.keyFile()))
                 .findFirst()
                 .or(() -> {
+                    if (files instanceof SshFiles) {
+                        // The server's key must not leave its node.
+                        notes.add("found no client certificate; pass --cert and --key");
+                        return Optional.empty();
+                    }
                     notes.add(
                             "found no client certificate, so the server's is used; override with"
                                     + " --cert and --key");

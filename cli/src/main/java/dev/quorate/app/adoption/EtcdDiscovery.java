@@ -9,19 +9,21 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/// Finds the endpoint and credentials of the etcd on this machine: from the running process, or
-/// else from the known locations of common installers. It does not connect to etcd.
+/// Finds the endpoint and credentials of the etcd on one machine: from the running process, or else
+/// from the known locations of common installers. It does not connect to etcd.
 public final class EtcdDiscovery {
     static final String USE_FLAGS =
             "instead of --discover, pass --endpoints, and for TLS also --cacert, --cert and --key";
@@ -30,17 +32,33 @@ public final class EtcdDiscovery {
     private static final String DEBIAN_DEFAULTS = "etc/default/etcd";
 
     private final Path root;
+    private final NodeFiles files;
+    private final String machine;
 
     /// @param root the directory that contains `proc`, `etc` and `var`; `/` except in tests
     public EtcdDiscovery(Path root) {
+        this(root, new NodeFiles.Local(), "this machine");
+    }
+
+    /// @param machine names the machine in messages
+    EtcdDiscovery(Path root, NodeFiles files, String machine) {
         this.root = root;
+        this.files = files;
+        this.machine = machine;
     }
 
     /// The result of discovery.
     ///
     /// @param source where the settings come from, such as `etcd process 812 (kubeadm static pod)`
     /// @param notes each in lowercase and without a final period
-    public record Found(ExternalSpec spec, String source, List<String> notes) {
+    /// @param member etcd's `--name`
+    /// @param advertised the client URL for other machines
+    public record Found(
+            ExternalSpec spec,
+            String source,
+            List<String> notes,
+            Optional<String> member,
+            Optional<URI> advertised) {
         public Found {
             notes = List.copyOf(notes);
         }
@@ -51,7 +69,7 @@ public final class EtcdDiscovery {
         var found = new ArrayList<Found>();
         var notes = new ArrayList<String>();
         var unreadable = new ArrayList<OperatorException>();
-        for (var process : RunningEtcd.list(root)) {
+        for (var process : RunningEtcd.list(files, root)) {
             try {
                 if (process.isManaged()) {
                     continue;
@@ -69,7 +87,7 @@ public final class EtcdDiscovery {
                 }
             } catch (IOException e) {
                 // A process that has exited is no error.
-                if (Files.exists(process.proc("cmdline"))) {
+                if (files.isVisible(process.proc("cmdline"))) {
                     var file =
                             e instanceof FileSystemException at && at.getFile() != null
                                     ? Path.of(at.getFile())
@@ -95,13 +113,14 @@ public final class EtcdDiscovery {
                         notes.add(
                                 "%s is not included; to adopt it too, use %s"
                                         .formatted(other.source(), flags(other.spec()))));
-        return new Found(chosen.spec(), chosen.source(), notes);
+        return new Found(
+                chosen.spec(), chosen.source(), notes, chosen.member(), chosen.advertised());
     }
 
     /// Returns the directories that contain the executables of the etcd processes that serve these
     /// ports on this machine. A directory below `/proc` is valid only while that process runs.
     public List<Path> runningBinaries(List<Integer> ports) {
-        return RunningEtcd.list(root).stream()
+        return RunningEtcd.list(files, root).stream()
                 .filter(process -> process.listensOn(ports))
                 .flatMap(process -> process.binaryDirectory().stream())
                 .distinct()
@@ -119,22 +138,26 @@ public final class EtcdDiscovery {
         } else if (certificate.matches("/etc/kubernetes/(pki|ssl)/etcd/server\\.crt")) {
             installation = Installation.KUBEADM;
         } else if (process.command().getFirst().equals("/usr/bin/etcd")
-                && Files.exists(root.resolve(DEBIAN_DEFAULTS))) {
+                && files.isVisible(root.resolve(DEBIAN_DEFAULTS))) {
             installation = Installation.DEBIAN;
         } else {
             installation = Installation.OTHER;
         }
         var kind =
                 installation == Installation.OTHER ? "" : " (%s)".formatted(describe(installation));
-        return new DiscoveredSpec(settings, process::hostPath)
-                .derive(installation, "etcd process " + process.pid() + kind);
+        return new DiscoveredSpec(settings, files, process::hostPath)
+                .derive(installation, "etcd process " + process.pid() + kind + where());
+    }
+
+    private String where() {
+        return files instanceof SshFiles ? " on " + machine : "";
     }
 
     private static boolean isMain(Found found) {
         return found.spec().endpoints().getFirst().getPort() == MAIN_PORT;
     }
 
-    private static Found choose(List<Found> found) {
+    private Found choose(List<Found> found) {
         var main =
                 found.size() == 1 ? found : found.stream().filter(EtcdDiscovery::isMain).toList();
         if (main.size() == 1) {
@@ -142,8 +165,8 @@ public final class EtcdDiscovery {
         }
         throw badInput(
                 ErrorCode.DISCOVERY_FAILED,
-                "found %d etcd processes and cannot tell which is the main one"
-                        .formatted(found.size()),
+                "found %d etcd processes%s and cannot tell which is the main one"
+                        .formatted(found.size(), where()),
                 found.stream()
                         .map(each ->
                                 "instead of --discover, pass %s  # %s"
@@ -179,14 +202,26 @@ public final class EtcdDiscovery {
                                 "cert-file", tls + "server-client.crt",
                                 "key-file", tls + "server-client.key",
                                 "trusted-ca-file", tls + "server-ca.crt");
-                return fromFiles(new EtcdSettings(settings), installation, server);
+                var values = new HashMap<>(settings);
+                try {
+                    var written =
+                            EtcdSettings.ofConfigFile(
+                                    files, root.resolve(server + "/db/etcd/config"));
+                    Stream.of("name", "advertise-client-urls")
+                            .forEach(name ->
+                                    written.get(name).ifPresent(value -> values.put(name, value)));
+                } catch (IOException _) {
+                    // Only discovery over SSH needs these values, and reports their absence.
+                }
+                return fromFiles(new EtcdSettings(values), installation, server);
             }
             if (exists(server + "/db/state.db")) {
                 throw badInput(
                         ErrorCode.NOT_ETCD,
-                        "%s on this machine stores its data in SQLite (%s), not in etcd"
+                        "%s on %s stores its data in SQLite (%s), not in etcd"
                                 .formatted(
                                         installation.label(),
+                                        machine,
                                         root.resolve(server + "/db/state.db")),
                         "back up that file, or restart k3s with --cluster-init to migrate to etcd");
             }
@@ -201,7 +236,9 @@ public final class EtcdDiscovery {
                 var file = root.resolve(location.getKey());
                 try {
                     return fromFiles(
-                            EtcdSettings.ofLines(file), location.getValue(), location.getKey());
+                            EtcdSettings.ofLines(files.read(file)),
+                            location.getValue(),
+                            location.getKey());
                 } catch (IOException e) {
                     throw AdoptionErrors.unreadable("etcd's settings in", file, e);
                 }
@@ -209,34 +246,39 @@ public final class EtcdDiscovery {
         }
         throw badInput(
                 ErrorCode.DISCOVERY_FAILED,
-                "found no etcd to adopt on this machine: no process, and no files of kubeadm,"
+                "found no etcd to adopt on "
+                        + machine
+                        + ": no process, and no files of kubeadm,"
                         + " Kubespray, k3s, RKE2 or Debian's package"
                         + ignored.stream().map(note -> "; " + note).collect(Collectors.joining()),
-                "run the same command on a machine where etcd runs\n" + USE_FLAGS);
+                files instanceof SshFiles
+                        ? "list only etcd's nodes in --ssh"
+                        : "run the same command on a machine where etcd runs, or use --ssh"
+                                + " USER@HOST\n"
+                                + USE_FLAGS);
     }
 
     private Found fromFiles(EtcdSettings settings, Installation installation, String location) {
         return new DiscoveredSpec(
                         settings,
+                        files,
                         path ->
                                 Optional.of(path)
                                         .filter(Path::isAbsolute)
                                         .map(absolute -> RunningEtcd.below(root, absolute)))
                 .derive(
                         installation,
-                        "%s (%s)".formatted(root.resolve(location), describe(installation)));
+                        "%s (%s)".formatted(root.resolve(location), describe(installation))
+                                + where());
     }
 
     /// Unlike [Files#exists], does not mistake a closed directory for a missing installation.
     private boolean exists(String location) {
         var path = root.resolve(location);
         try {
-            Files.readAttributes(path, BasicFileAttributes.class);
-            return true;
+            return files.exists(path);
         } catch (AccessDeniedException e) {
             throw AdoptionErrors.unreadable("the path", path, e);
-        } catch (IOException e) {
-            return false;
         }
     }
 

@@ -9,7 +9,6 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -50,8 +49,8 @@ record EtcdSettings(Map<String, String> values) {
     }
 
     /// Reads a file of variables, or a static pod manifest with one argument per line.
-    static EtcdSettings ofLines(Path file) throws IOException {
-        var lines = Files.readAllLines(file);
+    static EtcdSettings ofLines(String text) {
+        var lines = text.lines().toList();
         return of(
                 lines,
                 lines.stream()
@@ -61,9 +60,9 @@ record EtcdSettings(Map<String, String> values) {
     }
 
     /// Reads the YAML file of `--config-file`.
-    static EtcdSettings ofConfigFile(Path file) throws IOException {
+    static EtcdSettings ofConfigFile(NodeFiles files, Path file) throws IOException {
         var values = new HashMap<String, String>();
-        var text = Files.readString(file);
+        var text = files.read(file);
         try {
             var load = new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build());
             if (load.loadFromString(text) instanceof Map<?, ?> top) {

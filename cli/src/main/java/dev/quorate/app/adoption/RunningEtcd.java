@@ -2,7 +2,6 @@ package dev.quorate.app.adoption;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -18,17 +17,17 @@ import java.util.stream.Stream;
 ///
 /// @param root the directory that contains `proc`
 /// @param command the executable and its arguments
-record RunningEtcd(Path root, long pid, List<String> command) {
+record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
     /// `UID_MIN` in login.defs(5).
     private static final long FIRST_LOGIN_UID = 1000;
 
     private static final Pattern UID = Pattern.compile("(?m)^Uid:\\s+(\\d+)");
 
     /// Lists the etcd servers, in the order of their pids.
-    static List<RunningEtcd> list(Path root) {
-        try (var entries = Files.list(root.resolve("proc"))) {
-            return entries.filter(entry -> entry.getFileName().toString().matches("[0-9]+"))
-                    .flatMap(entry -> read(root, entry).stream())
+    static List<RunningEtcd> list(NodeFiles files, Path root) {
+        try {
+            return files.processes(root.resolve("proc")).stream()
+                    .flatMap(entry -> read(files, root, entry).stream())
                     .sorted(Comparator.comparingLong(RunningEtcd::pid))
                     .toList();
         } catch (IOException e) {
@@ -37,23 +36,24 @@ record RunningEtcd(Path root, long pid, List<String> command) {
         }
     }
 
-    private static Optional<RunningEtcd> read(Path root, Path directory) {
+    private static Optional<RunningEtcd> read(NodeFiles files, Path root, Path directory) {
         try {
-            var command = strings(directory.resolve("cmdline"));
+            var command = strings(files.read(directory.resolve("cmdline")));
             // `etcd gateway` and `etcd grpc-proxy` are not servers.
             var isServer =
                     command.getFirst().matches("(.*/)?etcd")
                             && (command.size() == 1 || command.get(1).startsWith("-"));
             var pid = Long.parseLong(directory.getFileName().toString());
-            return isServer ? Optional.of(new RunningEtcd(root, pid, command)) : Optional.empty();
+            return isServer
+                    ? Optional.of(new RunningEtcd(files, root, pid, command))
+                    : Optional.empty();
         } catch (IOException e) {
             // The process has exited.
             return Optional.empty();
         }
     }
 
-    private static List<String> strings(Path file) throws IOException {
-        var text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    private static List<String> strings(String text) {
         return List.of(text.replaceFirst("\0+$", "").split("\0", -1));
     }
 
@@ -65,7 +65,7 @@ record RunningEtcd(Path root, long pid, List<String> command) {
     boolean isManaged() {
         return EtcdSettings.of(List.of(), command)
                 .get("data-dir")
-                .filter(data -> Files.exists(inside(Path.of(data + ".quorate.json"))))
+                .filter(data -> files.isVisible(inside(Path.of(data + ".quorate.json"))))
                 .isPresent();
     }
 
@@ -77,8 +77,8 @@ record RunningEtcd(Path root, long pid, List<String> command) {
     }
 
     /// Reads the real user ID. The owner of `/proc/PID` can be root for any process.
-    private static long uid(Path status) throws IOException {
-        var line = UID.matcher(Files.readString(status, StandardCharsets.ISO_8859_1));
+    private long uid(Path status) throws IOException {
+        var line = UID.matcher(files.read(status));
         return line.find() ? Long.parseLong(line.group(1)) : Long.MAX_VALUE;
     }
 
@@ -121,8 +121,8 @@ record RunningEtcd(Path root, long pid, List<String> command) {
     /// Returns whether the addresses of this process mean the same here.
     boolean sharesNetwork() throws IOException {
         try {
-            return Files.readSymbolicLink(proc("ns/net"))
-                    .equals(Files.readSymbolicLink(Path.of("/proc/self/ns/net")));
+            return files.readLink(proc("ns/net"))
+                    .equals(files.readLink(Path.of("/proc/self/ns/net")));
         } catch (NoSuchFileException e) {
             // This kernel has no network namespaces.
             return true;
@@ -131,13 +131,13 @@ record RunningEtcd(Path root, long pid, List<String> command) {
 
     /// With a configuration file, etcd ignores all other flags and variables.
     EtcdSettings settings() throws IOException {
-        var settings = EtcdSettings.of(strings(proc("environ")), command);
+        var settings = EtcdSettings.of(strings(files.read(proc("environ"))), command);
         var file = settings.get("config-file");
         if (file.isEmpty()) {
             return settings;
         }
         var path = Path.of(file.get());
-        return EtcdSettings.ofConfigFile(hostPath(path).orElse(inside(path)));
+        return EtcdSettings.ofConfigFile(files, hostPath(path).orElse(inside(path)));
     }
 
     /// Returns the directory of the executable, or empty without permission.
@@ -157,7 +157,7 @@ record RunningEtcd(Path root, long pid, List<String> command) {
             var absolute =
                     path.isAbsolute()
                             ? path
-                            : Files.readSymbolicLink(proc("cwd")).resolve(path).normalize();
+                            : files.readLink(proc("cwd")).resolve(path).normalize();
             return Stream.concat(Stream.of(below(root, absolute)), mounted(absolute).stream())
                     .filter(candidate -> isSameFile(candidate, inside(absolute)))
                     .findFirst();
@@ -174,9 +174,9 @@ record RunningEtcd(Path root, long pid, List<String> command) {
         return directory.resolve(absolute.toString().substring(1));
     }
 
-    private static boolean isSameFile(Path first, Path second) {
+    private boolean isSameFile(Path first, Path second) {
         try {
-            return Files.isSameFile(first, second);
+            return files.isSameFile(first, second);
         } catch (IOException e) {
             return false;
         }
@@ -185,8 +185,8 @@ record RunningEtcd(Path root, long pid, List<String> command) {
     /// Follows a path through the mounts of the process to the mounts of the same file system here.
     private List<Path> mounted(Path path) throws IOException {
         var paths = new ArrayList<Path>();
-        var ours = Mount.of(Path.of("/proc/self/mountinfo"));
-        for (var theirs : Mount.of(proc("mountinfo"))) {
+        var ours = Mount.of(files, Path.of("/proc/self/mountinfo"));
+        for (var theirs : Mount.of(files, proc("mountinfo"))) {
             if (path.startsWith(theirs.point())) {
                 var inFileSystem = theirs.source().resolve(theirs.point().relativize(path));
                 ours.stream()
@@ -208,11 +208,11 @@ record RunningEtcd(Path root, long pid, List<String> command) {
     ///
     /// @param source the mounted directory, as a path within its file system
     private record Mount(String device, Path source, Path point) {
-        static List<Mount> of(Path file) throws IOException {
-            if (!Files.exists(file)) {
+        static List<Mount> of(NodeFiles files, Path file) throws IOException {
+            if (!files.isVisible(file)) {
                 return List.of();
             }
-            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+            return files.read(file)
                     .lines()
                     .map(line -> line.split(" ", -1))
                     .map(fields -> new Mount(fields[2], path(fields[3]), path(fields[4])))

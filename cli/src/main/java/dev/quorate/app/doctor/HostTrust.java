@@ -7,6 +7,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.manager.host.ssh.HostKey;
+import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.HostSpec;
@@ -19,7 +20,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Reads the SSH host keys of servers and records them as trusted.
-public record HostTrust(AppContext app, Servers servers) {
+///
+/// @param option selects these hosts in a `host trust` command
+public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
     /// How the key that a host presents compares with the recorded keys.
     public enum Status {
         TRUSTED,
@@ -47,19 +50,18 @@ public record HostTrust(AppContext app, Servers servers) {
     /// @param replace the hosts whose changed key may be replaced
     /// @throws OperatorException if the key of another host has changed
     public List<Item> scan(List<String> replace) {
-        var hosts = servers.hosts();
         var names = hosts.stream().map(HostSpec::name).toList();
         for (var name : replace) {
             if (!names.contains(name)) {
                 throw new OperatorException(
                         Failure.NOT_FOUND,
                         ErrorCode.NO_SUCH_HOST,
-                        "the spec has no server \"%s\"".formatted(name),
+                        "there is no server \"%s\"".formatted(name),
                         "Nothing was changed.",
                         "choose one of " + String.join(", ", names));
             }
         }
-        var items = FanOut.threads(hosts.size()).map(hosts, this::scan);
+        var items = FanOut.threads(Math.max(1, hosts.size())).map(hosts, this::scan);
         var changed = items.stream().filter(item -> item.status() == Status.CHANGED).toList();
         if (changed.stream().anyMatch(item -> !replace.contains(item.host()))) {
             var options =
@@ -72,13 +74,13 @@ public record HostTrust(AppContext app, Servers servers) {
                     problems(changed),
                     "No key was recorded.",
                     "quorate host trust %s%s  # only after a reinstallation; otherwise the connection may be intercepted"
-                            .formatted(servers.option(), options));
+                            .formatted(option, options));
         }
         return items;
     }
 
     private Item scan(HostSpec host) {
-        var connection = servers.connect(app, host);
+        var connection = new SshConnection(host, app.stateRoot(), option);
         var file = connection.knownHosts().toString();
         try {
             var offer = HostKey.offeredBy(connection);

@@ -70,8 +70,28 @@ public record ServerCheck(AppContext app, Servers servers) {
         }
     }
 
-    /// Checks all servers, including spares.
+    /// Checks all servers, including spares. Quorate runs no members on the hosts of an external
+    /// cluster, so only the access to them is checked.
     public Report run() throws IOException {
+        var spec = servers.spec();
+        if (spec.external().isPresent()) {
+            var probes =
+                    spec.accessibleHosts().stream()
+                            .map(host ->
+                                    new ServerProbe(
+                                            host, servers.connect(app, host), spec.name(), false))
+                            .toList();
+            each(probes, ServerProbe::logIn);
+            var items =
+                    probes.stream()
+                            .flatMap(probe ->
+                                    new ServerRules(probe, List.of(), spec.name(), Optional.empty())
+                                            .access().stream()
+                                                    .map(result ->
+                                                            new Item(probe.host().name(), result)))
+                            .toList();
+            return new Report(items, CheckStatus.worst(items.stream().map(Item::result).toList()));
+        }
         return report(probes(host -> !host.draining(), _ -> false));
     }
 
@@ -119,9 +139,10 @@ public record ServerCheck(AppContext app, Servers servers) {
             throws InterruptedException {
         for (var host : servers.hosts()) {
             if (!host.draining()
-                    && before.host(host.name())
-                            .filter(old -> old.ssh().equals(host.ssh()))
-                            .isEmpty()) {
+                    && before.accessibleHosts().stream()
+                            .noneMatch(old ->
+                                    old.name().equals(host.name())
+                                            && old.ssh().equals(host.ssh()))) {
                 try {
                     var _ = servers.connect(app, host).run("true", List.of(), LOGIN_TIMEOUT);
                 } catch (ConnectException silent) {

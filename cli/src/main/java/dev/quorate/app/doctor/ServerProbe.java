@@ -61,6 +61,11 @@ final class ServerProbe {
         receivedMillis = System.currentTimeMillis();
     }
 
+    /// Only logs in.
+    void logIn() {
+        run("login", List.of(), TIMEOUT);
+    }
+
     /// Connects from this host to the peer ports of others. See [#connectionError].
     void connect(List<ServerProbe> others) {
         run(

@@ -66,12 +66,13 @@ record ServerRules(
         return results;
     }
 
-    private List<CheckResult> access() {
+    List<CheckResult> access() {
         var login = "key trusted, no prompt";
         var root = "root, no password";
         var loggedIn = CheckResult.ok(SSH, "logged in", login);
         if (server.failure().isEmpty()) {
-            return List.of(loggedIn, CheckResult.ok(SUDO, "user " + server.one("user"), root));
+            var sudo = CheckResult.ok(SUDO, "user " + server.one("user"), root);
+            return server.host().local() ? List.of(sudo) : List.of(loggedIn, sudo);
         }
         var failure = server.failure().get();
         var problem = String.valueOf(failure.getMessage());

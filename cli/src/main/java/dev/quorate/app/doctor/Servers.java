@@ -36,20 +36,27 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
                 servers = new Servers(opened.spec(), null);
             }
         }
-        if (servers.hosts().isEmpty()) {
+        if (servers.hosts().isEmpty()
+                && servers.spec
+                        .external()
+                        .filter(external -> !external.hosts().isEmpty())
+                        .isEmpty()) {
             throw new OperatorException(
                     Failure.BAD_INPUT,
                     ErrorCode.USAGE,
                     "cluster \"%s\" has no hosts that are reached over SSH"
                             .formatted(servers.spec.name()),
                     "Nothing was changed.",
-                    "quorate doctor  # checks this machine");
+                    servers.spec.external().isPresent()
+                            ? "quorate cluster adopt %s --ssh USER@HOST  # adds hosts"
+                                    .formatted(servers.spec.name())
+                            : "quorate doctor  # checks this machine");
         }
         return servers;
     }
 
     public List<HostSpec> hosts() {
-        return spec.hosts().stream().filter(host -> !host.local()).toList();
+        return spec.accessibleHosts().stream().filter(host -> !host.local()).toList();
     }
 
     /// Returns the option that selects this spec in a `host` command.

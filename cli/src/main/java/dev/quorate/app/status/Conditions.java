@@ -374,11 +374,16 @@ public final class Conditions {
             return Optional.empty();
         }
         var file = spec.external().flatMap(ExternalSpec::client).orElseThrow().certFile();
-        return Optional.of(
+        var condition =
                 Condition.of(
                         Type.CERTIFICATE_EXPIRING,
                         "client certificate %s expires at %s; renew it with the tool that issued it"
-                                .formatted(file, Text.time(client.notAfter()))));
+                                .formatted(file, Text.time(client.notAfter())));
+        return Optional.of(
+                spec.external()
+                        .flatMap(external -> external.refreshCommand(spec.name()))
+                        .map(condition::withRemedy)
+                        .orElse(condition));
     }
 
     private static List<Condition> automation(

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Optional;
+import java.util.Map;
 
 /// The prompts and output of the commands that adopt an external cluster or change its spec.
 record AdoptionFlow(
@@ -31,9 +31,9 @@ record AdoptionFlow(
     /// Checks the cluster and the store and, unless this is a dry run, adopts the cluster.
     ///
     /// @param ask whether to ask for confirmation
-    int adopt(ClusterSpec spec, Optional<String> password, boolean ask)
+    int adopt(ClusterSpec spec, Map<Path, String> secrets, boolean ask)
             throws IOException, InterruptedException {
-        var plan = service.plan(spec, password, terminal);
+        var plan = service.plan(spec, secrets, terminal);
         var found = plan.summary();
         terminal.note(
                 "Cluster    etcd %s, %s, %s, revision %d"

@@ -2,6 +2,7 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.ConnectionSettings;
+import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -19,6 +20,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.net.URI;
+import java.util.HashMap;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -32,10 +34,12 @@ import java.util.stream.Stream;
                 + " verifies a first backup. The daemon then takes hourly snapshots and archives"
                 + " every change. Quorate writes nothing to the cluster and does not manage its"
                 + " members.",
-            "If the command is interrupted, run it again."
+            "If the command is interrupted, run it again. For an adopted cluster, --ssh adds hosts"
+                    + " and copies renewed certificates."
         },
         footer = {
             "  quorate cluster adopt prod --discover --store s3://etcd-backups",
+            "  quorate cluster adopt prod --ssh ops@192.0.2.11,ops@192.0.2.12,ops@192.0.2.13",
             "  quorate cluster adopt prod --endpoints https://192.0.2.11:2379 --cacert ca.crt"
                     + " --cert c.crt --key c.key",
             "  quorate cluster adopt pg --endpoints 192.0.2.21:2379 --user root --password-file"
@@ -75,7 +79,12 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         }
         var address = store.address(spec.commandLine());
         var service = new AdoptionService(app());
-        var resolved = connection.resolve(app().variables(), service.passwordFile(name));
+        var nodes = new NodeDiscovery(app(), name);
+        var resolved =
+                connection.resolve(
+                        connection.discover(nodes, spec.commandLine()),
+                        app().variables(),
+                        service.passwordFile(name));
         var found = resolved.spec();
         var kind =
                 installation == null
@@ -89,24 +98,46 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                                                         + " rke2, debian or other"));
         var external =
                 new ExternalSpec(
-                        found.endpoints(), found.caFile(), found.client(), found.login(), kind);
+                        found.endpoints(),
+                        found.caFile(),
+                        found.client(),
+                        found.login(),
+                        kind,
+                        found.hosts());
         print(resolved);
+        var secrets =
+                new HashMap<>(nodes.copies(external, note -> terminal().note("note:  " + note)));
+        resolved.password()
+                .ifPresent(password ->
+                        secrets.put(external.login().orElseThrow().passwordFile(), password));
         return new AdoptionFlow(service, terminal(), change, output.format, caller())
-                .adopt(
-                        AdoptionService.spec(name, external, address, keys),
-                        resolved.password(),
-                        true);
+                .adopt(service.spec(name, external, address, keys), secrets, true);
     }
 
     private void print(ConnectionSettings.Resolved resolved) {
         var terminal = terminal();
         var external = resolved.spec();
-        resolved.source().ifPresent(source -> terminal.note("Found      " + source));
+        resolved.source()
+                .ifPresent(source ->
+                        terminal.note("Found      " + source.replace("\n", "\n           ")));
         terminal.note(
                 "Endpoints  "
                         + external.endpoints().stream()
                                 .map(URI::toString)
                                 .collect(Collectors.joining(", ")));
+        if (!external.hosts().isEmpty()) {
+            terminal.note(
+                    "Hosts      "
+                            + external.hosts().stream()
+                                    .map(host ->
+                                            "%s (%s)"
+                                                    .formatted(
+                                                            host.name(),
+                                                            host.local()
+                                                                    ? "this machine"
+                                                                    : host.address()))
+                                    .collect(Collectors.joining(", ")));
+        }
         external.caFile().ifPresent(file -> terminal.note("CA         " + file));
         external.client()
                 .ifPresent(client ->

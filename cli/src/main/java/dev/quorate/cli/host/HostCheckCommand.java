@@ -23,7 +23,8 @@ import java.io.IOException;
             "Check whether servers can run members",
             "Checks SSH, sudo, systemd, required programs, the architecture, addresses, ports,"
                 + " firewalls, the data directory, disk space, fsync latency and the clock. Makes"
-                + " no lasting changes. Commands that add a member run these checks automatically.",
+                + " no lasting changes. Commands that add a member run these checks automatically."
+                + " On the hosts of an external cluster, only SSH and sudo are checked.",
             "Exits with 3 if there are warnings, with 4 if a check fails, and with 15 if SSH or"
                     + " sudo fails."
         },
@@ -35,11 +36,6 @@ public final class HostCheckCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var servers = Servers.read(app(), source.file, source.cluster);
-        if (servers.spec().external().isPresent()) {
-            throw usageError(
-                    "the hosts of an external cluster cannot be checked, because Quorate runs no"
-                            + " members on them");
-        }
         var report = new ServerCheck(app(), servers).run();
         terminal().print(report, output.format, this::printText);
         return switch (report.verdict()) {

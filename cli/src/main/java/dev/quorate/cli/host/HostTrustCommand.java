@@ -5,8 +5,11 @@ import dev.quorate.app.doctor.HostTrust;
 import dev.quorate.app.doctor.Servers;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.SshTarget;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -16,6 +19,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /// Implements `quorate host trust`.
 @Command(
@@ -41,10 +45,35 @@ public final class HostTrustCommand extends ChangeCommand {
             description = "Replace the changed key of a host that was reinstalled. Repeatable.")
     private List<String> replace = new ArrayList<>();
 
+    @Option(
+            names = "--ssh",
+            paramLabel = "USER@HOST",
+            split = ",",
+            description = "Instead of a spec: the nodes to use with cluster adopt --ssh.")
+    private List<String> ssh = List.of();
+
+    private HostTrust trust() throws IOException {
+        if (ssh.isEmpty()) {
+            var servers = Servers.read(app(), source.file, source.cluster);
+            return new HostTrust(app(), servers.hosts(), servers.option());
+        }
+        if (source.file != null || source.cluster != null) {
+            throw usageError("--ssh cannot be used with -c or -f");
+        }
+        var targets = ConnectionOptions.sshTargets(ssh, Optional.empty(), spec.commandLine());
+        var hosts =
+                targets.stream()
+                        .map(target ->
+                                ExternalSpec.host(
+                                        target.host(), target.host(), Optional.of(target)))
+                        .toList();
+        return new HostTrust(app(), hosts, SshTarget.option(targets));
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var trust = new HostTrust(app(), Servers.read(app(), source.file, source.cluster));
+        var trust = trust();
         var items = trust.scan(replace);
         var table = new Table("HOST", "STATUS", "TYPE", "FINGERPRINT");
         items.forEach(item ->

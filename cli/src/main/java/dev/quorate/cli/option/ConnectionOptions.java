@@ -2,11 +2,17 @@ package dev.quorate.cli.option;
 
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
+import dev.quorate.app.adoption.NodeDiscovery;
+import dev.quorate.manager.spec.SshTarget;
+import dev.quorate.manager.spec.codec.SshDecoder;
 
 import org.jspecify.annotations.Nullable;
 
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +24,21 @@ public final class ConnectionOptions {
             names = "--discover",
             description = "Find the endpoint and certificates of the etcd on this machine.")
     private boolean discover;
+
+    @Option(
+            names = "--ssh",
+            paramLabel = "USER@HOST",
+            split = ",",
+            description =
+                    "Find the endpoints and certificates on these nodes over SSH, and record the"
+                            + " nodes as hosts. Each is [USER@]HOST[:PORT].")
+    private List<String> ssh = List.of();
+
+    @Option(
+            names = "--ssh-key",
+            paramLabel = "FILE",
+            description = "Private key for --ssh. Default: from OpenSSH's configuration.")
+    private @Nullable Path sshKey;
 
     @Option(
             names = "--endpoints",
@@ -59,10 +80,33 @@ public final class ConnectionOptions {
                             + " ETCDCTL_PASSWORD.")
     private @Nullable Path passwordFile;
 
+    /// Runs the discovery that the options ask for.
+    public Optional<EtcdDiscovery.Found> discover(NodeDiscovery nodes, CommandLine commandLine)
+            throws IOException {
+        if (sshKey != null && ssh.isEmpty()) {
+            throw new ParameterException(commandLine, "--ssh-key requires --ssh");
+        }
+        return nodes.discover(discover, sshTargets(ssh, Optional.ofNullable(sshKey), commandLine));
+    }
+
+    /// Parses the values of `--ssh`.
+    public static List<SshTarget> sshTargets(
+            List<String> values, Optional<Path> key, CommandLine commandLine) {
+        try {
+            return values.stream().distinct().map(text -> SshDecoder.parse(text, key)).toList();
+        } catch (IllegalArgumentException malformed) {
+            throw new ParameterException(
+                    commandLine, "--ssh: " + malformed.getMessage(), malformed);
+        }
+    }
+
     /// Combines the options with discovery and the `ETCDCTL_*` variables.
     ///
     /// @param savedPassword where the caller will save a password from the environment
-    public ConnectionSettings.Resolved resolve(Map<String, String> variables, Path savedPassword) {
+    public ConnectionSettings.Resolved resolve(
+            Optional<EtcdDiscovery.Found> found,
+            Map<String, String> variables,
+            Path savedPassword) {
         var flags =
                 new ConnectionSettings.Flags(
                         Optional.ofNullable(endpoints).map(list -> String.join(",", list)),
@@ -71,7 +115,7 @@ public final class ConnectionOptions {
                         Optional.ofNullable(keyFile),
                         Optional.ofNullable(user),
                         Optional.ofNullable(passwordFile),
-                        discover ? Optional.of(new EtcdDiscovery(Path.of("/"))) : Optional.empty());
+                        found);
         return ConnectionSettings.resolve(flags, variables, savedPassword);
     }
 }

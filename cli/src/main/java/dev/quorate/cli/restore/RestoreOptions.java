@@ -1,5 +1,6 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.SnapshotFileService;
@@ -27,6 +28,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -141,6 +146,40 @@ final class RestoreOptions {
         return target.fromFile != null
                 ? new RestoreTarget.File(target.fromFile.toAbsolutePath().normalize())
                 : target.target(Optional.ofNullable(deletedBefore), now, commandLine);
+    }
+
+    /// Returns the given options that select the same point again, by their longest name.
+    static Map<String, List<String>> repeated(
+            CommandLine commandLine, String cluster, RestoreTarget target) {
+        var options = new LinkedHashMap<String, List<String>>();
+        if (!(target instanceof RestoreTarget.File)) {
+            options.put("--cluster", List.of("-c", cluster));
+        }
+        for (var given : commandLine.getParseResult().matchedOptions()) {
+            var words = new ArrayList<>(List.of(given.longestName()));
+            if (given.arity().max() > 0) {
+                words.addAll(given.originalStringValues());
+            }
+            options.putIfAbsent(given.longestName(), words);
+        }
+        options.keySet()
+                .removeAll(
+                        List.of(
+                                "--inspect",
+                                "--output",
+                                "--in-place",
+                                "--dry-run",
+                                "--confirm",
+                                "--override",
+                                "--reason"));
+        if (target instanceof RestoreTarget.File) {
+            options.remove("--cluster");
+        }
+        if (target instanceof RestoreTarget.Time time) {
+            // A relative time would mean a later point by then.
+            options.put("--to-time", List.of("--to-time", Text.exactTime(time.at())));
+        }
+        return options;
     }
 
     /// Adds a file to the targets that every kind of restore accepts.

@@ -1,6 +1,5 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.Text;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
@@ -13,15 +12,12 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.restore.plan.RestoreTarget;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 
 /// Implements `quorate restore plan`.
@@ -90,24 +86,8 @@ public final class RestorePlanCommand extends BaseCommand {
     /// Returns the command that runs this plan: the same options, and whatever a run needs besides.
     private String runCommand(RestoreService service, RestorePreview.Reachable preview)
             throws IOException {
-        var options = new LinkedHashMap<String, List<String>>();
-        var target = preview.request().target();
         var name = service.scope().name();
-        if (!(target instanceof RestoreTarget.File)) {
-            options.put("--cluster", List.of("-c", name));
-        }
-        for (var given : spec.commandLine().getParseResult().matchedOptions()) {
-            var words = new ArrayList<>(List.of(given.longestName()));
-            if (given.arity().max() > 0) {
-                words.addAll(given.originalStringValues());
-            }
-            options.putIfAbsent(given.longestName(), words);
-        }
-        options.keySet().removeAll(List.of("--inspect", "--output"));
-        if (target instanceof RestoreTarget.Time time) {
-            // A relative time would mean a later point by then.
-            options.put("--to-time", List.of("--to-time", Text.exactTime(time.at())));
-        }
+        var options = RestoreOptions.repeated(spec.commandLine(), name, preview.request().target());
         if (preview.plan().point().chain().base().manifest().encryption().isPresent()) {
             options.putIfAbsent("--identity", List.of("--identity", "FILE"));
         }

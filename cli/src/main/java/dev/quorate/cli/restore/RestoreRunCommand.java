@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.restore.ManualRestore;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
 import dev.quorate.backup.inspect.ShellText;
@@ -15,6 +16,7 @@ import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.plan.RestoreTarget;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,6 +24,7 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -82,11 +85,30 @@ public final class RestoreRunCommand extends BaseCommand {
     private int restoreInPlace() throws IOException, InterruptedException {
         var target = restore.target(app().clock().instant(), spec.commandLine());
         var terminal = terminal();
+        refuseManualRestore(target);
         try (var cluster = app().openManaged(flow.option.required());
                 var service =
                         flow.service(
                                 app(), cluster, trust, caller(), terminal, spec.commandLine())) {
             return flow.execute(service, service.planRestore(target), terminal);
+        }
+    }
+
+    /// Prints the owner's procedure for an external cluster that Quorate cannot restore in place.
+    private void refuseManualRestore(RestoreTarget target) throws IOException {
+        try (var cluster = app().open(flow.option.required())) {
+            var options = RestoreOptions.repeated(spec.commandLine(), cluster.name(), target);
+            var command =
+                    "quorate restore run"
+                            + ShellText.arguments(
+                                    options.values().stream().flatMap(List::stream).toList());
+            var manual = ManualRestore.of(cluster, command, app().clock().instant());
+            if (manual.isPresent()) {
+                if (!flow.output.format.document()) {
+                    manual.get().procedure().forEach(terminal()::data);
+                }
+                throw manual.get().refusal();
+            }
         }
     }
 

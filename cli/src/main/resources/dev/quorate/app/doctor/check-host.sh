@@ -3,6 +3,7 @@
 #   facts   CLUSTER DATADIR BIND CLIENTPORT PEERPORT ROLE NAME...
 #   connect CLUSTER [ADDRESS PORT]...
 #   finish  CLUSTER
+#   login   CLUSTER
 #
 # ROLE is "target" for a host that is checked, and "peer" for one that only takes part in the
 # network tests. Each NAME is a DNS name to resolve. No argument is evaluated.
@@ -105,6 +106,7 @@ connect() {
 
 case $action in
     facts) facts "$@" ;;
+    login) echo "user ${SUDO_USER:-root}" ;;
     connect) connect "$@" ;;
     finish) systemctl stop "$listener" ;;
 esac

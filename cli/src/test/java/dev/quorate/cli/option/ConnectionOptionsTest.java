@@ -18,6 +18,7 @@ import picocli.CommandLine;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 
 class ConnectionOptionsTest {
     private static final Path SAVED = Path.of("/state/password");
@@ -32,7 +33,7 @@ class ConnectionOptionsTest {
     private static ConnectionSettings.Resolved resolve(
             Map<String, String> variables, String... arguments) {
         return CommandLine.populateCommand(new ConnectionOptions(), arguments)
-                .resolve(variables, SAVED);
+                .resolve(Optional.empty(), variables, SAVED);
     }
 
     @Test

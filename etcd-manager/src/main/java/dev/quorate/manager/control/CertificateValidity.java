@@ -58,8 +58,13 @@ public final class CertificateValidity {
         var members = hosts.stream().map(at -> at.identity().orElseThrow().member()).toList();
         var renew =
                 spec.external().isPresent()
-                        ? "check this machine's clock; if it is correct, renew the certificate with"
-                                + " the tool that issued it"
+                        ? spec.external()
+                                        .get()
+                                        .refreshCommand(spec.name())
+                                        .map(command -> command + "\n")
+                                        .orElse("")
+                                + "check this machine's clock; if it is correct, renew the"
+                                + " certificate with the tool that issued it"
                         : "quorate certs renew -c %s  # if this machine's clock is correct"
                                 .formatted(spec.name());
         for (var certificate : certificates) {

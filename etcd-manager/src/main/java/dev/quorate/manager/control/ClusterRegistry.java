@@ -9,6 +9,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
@@ -33,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.UUID;
@@ -301,8 +303,8 @@ public final class ClusterRegistry {
     /// Registers an external cluster. If it was adopted before, it keeps its signing key and
     /// continues its backups.
     ///
-    /// @param password stored in [FileClusterState#passwordFile]
-    public Cluster adopt(ClusterSpec spec, Optional<String> password) throws IOException {
+    /// @param secrets the credentials to store in the cluster's directory, by file
+    public Cluster adopt(ClusterSpec spec, Map<Path, String> secrets) throws IOException {
         try (var _ = stateDirectory.lock()) {
             requireAdoptable(spec);
             var before = adoptedBefore(spec.name());
@@ -312,9 +314,9 @@ public final class ClusterRegistry {
             }
             var state = stateDirectory.newCluster(spec.name());
             ClusterPki.createSigner(state.pki());
-            if (password.isPresent()) {
+            for (var secret : secrets.entrySet()) {
                 DurableFiles.replace(
-                        state.passwordFile(), password.get().getBytes(StandardCharsets.UTF_8));
+                        secret.getKey(), secret.getValue().getBytes(StandardCharsets.UTF_8));
             }
             DurableFiles.replace(
                     state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
@@ -343,6 +345,33 @@ public final class ClusterRegistry {
                 : Optional.of(known.get().record()).filter(ClusterRecord::external);
     }
 
+    /// Returns the spec of the external cluster with this name, unless it was forgotten.
+    public Optional<ClusterSpec> adoptedSpec(String name) throws IOException {
+        return adoptedBefore(name).isEmpty() ? Optional.empty() : spec(name);
+    }
+
+    /// Returns whether a spec differs from the stored one at most in its hosts and in further
+    /// endpoints for them.
+    private static boolean onlyAddsNodes(ClusterSpec stored, ClusterSpec spec) {
+        var before = stored.external().orElse(null);
+        var after = spec.external().orElse(null);
+        return before != null
+                && after != null
+                && !after.hosts().isEmpty()
+                && after.endpoints().containsAll(before.endpoints())
+                && spec.equals(
+                        stored.withExternal(
+                                new ExternalSpec(
+                                        after.endpoints(),
+                                        before.caFile(),
+                                        before.client(),
+                                        before.login(),
+                                        before.installation() == ExternalSpec.Installation.OTHER
+                                                ? after.installation()
+                                                : before.installation(),
+                                        after.hosts())));
+    }
+
     /// Chooses the backup directory for an adoption that names no store: the one of an earlier
     /// adoption, or an unused one.
     public ClusterSpec withDefaultStore(ClusterSpec spec) throws IOException {
@@ -361,7 +390,9 @@ public final class ClusterRegistry {
     /// can be completed.
     public void requireAdoptable(ClusterSpec spec) throws IOException {
         if (stateDirectory.cluster(spec.name()).isEmpty()
-                || spec(spec.name()).filter(stored -> !stored.equals(spec)).isEmpty()) {
+                || spec(spec.name())
+                        .filter(stored -> !stored.equals(spec) && !onlyAddsNodes(stored, spec))
+                        .isEmpty()) {
             return;
         }
         throw adoptedBefore(spec.name()).isEmpty()

@@ -26,6 +26,9 @@ public record ExternalSpec(
         Installation installation,
         List<HostSpec> hosts) {
 
+    /// The name of the file, in the cluster's state, with a client certificate and key from a node.
+    public static final String COPIED_CLIENT_FILE = "etcd-client.pem";
+
     public ExternalSpec {
         endpoints = List.copyOf(endpoints);
         hosts = List.copyOf(hosts);
@@ -73,6 +76,21 @@ public record ExternalSpec(
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
+    }
+
+    /// Returns the command that copies a renewed client certificate, or empty if the owner's file
+    /// is used directly.
+    public Optional<String> refreshCommand(String cluster) {
+        var targets = hosts.stream().flatMap(host -> host.ssh().stream()).toList();
+        return client.filter(
+                        files -> files.certFile().endsWith(Path.of(cluster, COPIED_CLIENT_FILE)))
+                .map(_ ->
+                        "quorate cluster adopt %s %s  # copies the certificate again, after it was renewed on the nodes"
+                                .formatted(
+                                        cluster,
+                                        targets.isEmpty()
+                                                ? "--discover"
+                                                : SshTarget.option(targets)));
     }
 
     /// Returns whether the endpoints use TLS.

@@ -1,7 +1,11 @@
 package dev.quorate.manager.spec;
 
+import dev.quorate.Text;
+
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// The SSH settings of a host. OpenSSH's configuration supplies every value that is empty.
 ///
@@ -15,6 +19,27 @@ public record SshTarget(
         Optional<String> user,
         Optional<Path> identityFile,
         Optional<Path> knownHosts) {
+
+    /// Returns a copy in which another target supplies the empty values.
+    public SshTarget or(SshTarget other) {
+        return new SshTarget(
+                host,
+                port.or(other::port),
+                user.or(other::user),
+                identityFile.or(other::identityFile),
+                knownHosts.or(other::knownHosts));
+    }
+
+    /// Returns the `--ssh` option that names these targets.
+    public static String option(List<SshTarget> targets) {
+        return targets.stream()
+                .map(target ->
+                        target.user.map(name -> name + "@").orElse("")
+                                + target.port
+                                        .map(number -> Text.hostPort(target.host, number))
+                                        .orElse(target.host))
+                .collect(Collectors.joining(",", "--ssh ", ""));
+    }
 
     /// Returns the target with OpenSSH's defaults.
     public static SshTarget of(String host) {

@@ -67,9 +67,7 @@ record SshFailures(
             return failure(
                     ErrorCode.SSH_LOGIN_FAILED,
                     key.map("cannot read the identity file %s"::formatted).orElse(reason),
-                    login()
-                            + " true  # must work without a prompt; check ssh.user and"
-                            + " ssh.identityFile in the spec");
+                    login() + " true  # must work without a prompt; check the SSH user and key");
         }
         if (isSilentBehindJumpHost(log)) {
             return silent("no answer through the jump host");

@@ -13,12 +13,40 @@ import java.util.regex.Pattern;
 
 /// Decodes `spec.ssh` and the `ssh` section of a host. The values become arguments of OpenSSH,
 /// which expands some characters and can pass them to a shell through `ProxyCommand`.
-final class SshDecoder {
+public final class SshDecoder {
     private static final Pattern HOST = Pattern.compile("[\\w:][\\w.:-]{0,252}");
     private static final Pattern USER = Pattern.compile("\\w[\\w.@-]{0,63}");
     private static final Pattern FILE = Pattern.compile("(/[\\w.@+=,-]+){1,64}");
 
+    private static final Pattern DESTINATION =
+            Pattern.compile(
+                    "(?:(%s)@)?(?:\\[(%2$s)]|(\\w[\\w.-]*|%2$s))(?::([1-9]\\d{0,4}))?"
+                            .formatted(USER, HOST));
+
     private SshDecoder() {}
+
+    /// Parses `[USER@]HOST[:PORT]`, by the same rules as a spec.
+    ///
+    /// @throws IllegalArgumentException if the text or the path is invalid
+    public static SshTarget parse(String text, Optional<Path> identityFile) {
+        var parts = DESTINATION.matcher(text);
+        if (!parts.matches()
+                || (parts.group(4) != null && Integer.parseInt(parts.group(4)) > 65_535)) {
+            throw new IllegalArgumentException(
+                    Excerpt.of(text) + " is not of the form [USER@]HOST[:PORT]");
+        }
+        var key = identityFile.map(file -> file.toAbsolutePath().normalize());
+        if (key.filter(file -> !FILE.matcher(file.toString()).matches()).isPresent()) {
+            throw new IllegalArgumentException(
+                    "the path of the SSH key must not contain spaces or special characters");
+        }
+        return new SshTarget(
+                parts.group(parts.group(2) == null ? 3 : 2),
+                Optional.ofNullable(parts.group(4)).map(Integer::valueOf),
+                Optional.ofNullable(parts.group(1)),
+                key,
+                Optional.empty());
+    }
 
     /// @param otherwise supplies the values that the section does not set
     static SshTarget target(Optional<Section> ssh, SshTarget otherwise) {

@@ -9,6 +9,7 @@ import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
@@ -118,6 +119,16 @@ public final class FileClusterState implements ClusterState {
     /// the escrow.
     public Path passwordFile() {
         return directory.resolve("password");
+    }
+
+    /// Returns the file for the CA certificate that was copied from a node of an external cluster.
+    public Path copiedCaFile() {
+        return directory.resolve("etcd-ca.crt");
+    }
+
+    /// Returns the file for the client certificate and key that were copied from a node.
+    public Path copiedClientFile() {
+        return directory.resolve(ExternalSpec.COPIED_CLIENT_FILE);
     }
 
     /// Returns the members of an external cluster as last observed. A corrupt file counts as

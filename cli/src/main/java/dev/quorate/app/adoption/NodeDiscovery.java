@@ -1,0 +1,278 @@
+package dev.quorate.app.adoption;
+
+import static dev.quorate.app.adoption.AdoptionErrors.badInput;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.adoption.EtcdDiscovery.Found;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.host.ssh.SshConnection;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.SshTarget;
+import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.state.file.FileClusterState;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Runs [EtcdDiscovery] on the nodes of a cluster, and combines the results with each other and
+/// with an earlier adoption.
+public final class NodeDiscovery {
+    private static final Pattern CERTIFICATE =
+            Pattern.compile("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----");
+
+    private final AppContext app;
+    private final String cluster;
+    private final FileClusterState state;
+    private final Optional<ExternalSpec> adopted;
+    private final List<Node> nodes = new ArrayList<>();
+
+    /// @param ssh empty for this machine
+    private record Node(Optional<SshTarget> ssh, NodeFiles files, Found found) {
+        URI url() {
+            return found.advertised().orElse(found.spec().endpoints().getFirst());
+        }
+
+        String label() {
+            return ssh.map(SshTarget::host).orElse("this machine");
+        }
+
+        HostSpec host() {
+            var address = Endpoint.of(url()).address();
+            var name =
+                    Stream.concat(found.member().stream(), Stream.of(address))
+                            .map(text -> text.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "-"))
+                            .filter(DnsLabel::isValid)
+                            .findFirst();
+            return ExternalSpec.host(name.orElse("node"), address, ssh);
+        }
+    }
+
+    public NodeDiscovery(AppContext app, String cluster) throws IOException {
+        this.app = app;
+        this.cluster = cluster;
+        this.state = app.stateDirectory().clusterDirectory(cluster);
+        this.adopted = app.clusters().adoptedSpec(cluster).flatMap(spec -> spec.external());
+    }
+
+    /// Returns the settings for all nodes, or empty if there are none. For an adopted cluster, only
+    /// hosts and endpoints are added.
+    ///
+    /// @param local whether this machine is a node
+    /// @param remote the nodes to reach over SSH
+    public Optional<Found> discover(boolean local, List<SshTarget> remote) throws IOException {
+        if (local) {
+            var found = new EtcdDiscovery(Path.of("/")).discover();
+            nodes.add(new Node(Optional.empty(), new NodeFiles.Local(), found));
+            // Only kubeadm's nodes are restored in place.
+            if (remote.isEmpty() && found.spec().installation() != Installation.KUBEADM) {
+                return Optional.of(found);
+            }
+        }
+        var known = remote.stream().map(this::adoptedHost).flatMap(Optional::stream).toList();
+        for (var target : remote) {
+            // `host trust` selects hosts by these names, and records keys where the spec says.
+            nodes.add(
+                    known.size() == remote.size()
+                            ? discover(
+                                    target,
+                                    adoptedHost(target).orElseThrow().name(),
+                                    "-c " + cluster)
+                            : discover(target, target.host(), SshTarget.option(remote)));
+        }
+        return nodes.isEmpty() ? Optional.empty() : Optional.of(combined());
+    }
+
+    private Optional<HostSpec> adoptedHost(SshTarget target) {
+        return adopted.stream()
+                .flatMap(spec -> spec.hosts().stream())
+                .filter(host ->
+                        host.ssh()
+                                .filter(ssh ->
+                                        ssh.host().equals(target.host())
+                                                && (target.port().isEmpty()
+                                                        || target.port().equals(ssh.port())))
+                                .isPresent())
+                .findFirst();
+    }
+
+    private Node discover(SshTarget given, String name, String trustOption) {
+        var target =
+                Optional.of(adoptedHost(given).flatMap(HostSpec::ssh).map(given::or).orElse(given));
+        var files =
+                new SshFiles(
+                        new SshConnection(
+                                ExternalSpec.host(name, given.host(), target),
+                                app.stateRoot(),
+                                trustOption));
+        var found = new EtcdDiscovery(Path.of("/"), files, given.host()).discover();
+        if (found.advertised().isEmpty()) {
+            throw badInput(
+                    ErrorCode.DISCOVERY_FAILED,
+                    "%s advertises no client URL that other machines can reach"
+                            .formatted(found.source()),
+                    "quorate cluster adopt %s --discover  # run it on %s"
+                            .formatted(cluster, given.host()));
+        }
+        return new Node(target, files, found);
+    }
+
+    private Found combined() throws IOException {
+        var first = nodes.getFirst();
+        var own = first.found().spec();
+        var base =
+                adopted.orElse(
+                        first.ssh().isEmpty()
+                                ? own
+                                : new ExternalSpec(
+                                        List.of(),
+                                        own.caFile().map(_ -> state.copiedCaFile()),
+                                        own.client()
+                                                .map(_ ->
+                                                        new ClientCertificate(
+                                                                state.copiedClientFile(),
+                                                                state.copiedClientFile())),
+                                        Optional.empty(),
+                                        own.installation()));
+        var urls =
+                nodes.size() == 1 && first.ssh().isEmpty()
+                        ? own.endpoints()
+                        : nodes.stream().map(Node::url).toList();
+        var before = adopted.map(ExternalSpec::endpoints).orElse(List.of());
+        if (adopted.isPresent()) {
+            requireAdoptedCluster(before);
+        }
+        return new Found(
+                new ExternalSpec(
+                        Stream.concat(before.stream(), urls.stream()).distinct().toList(),
+                        base.caFile(),
+                        base.client(),
+                        base.login(),
+                        base.installation() == Installation.OTHER
+                                ? own.installation()
+                                : base.installation(),
+                        hosts(base.hosts())),
+                nodes.stream().map(node -> node.found().source()).collect(Collectors.joining("\n")),
+                nodes.stream().flatMap(node -> node.found().notes().stream()).distinct().toList(),
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    /// Keeps the name of a host that is already recorded.
+    private List<HostSpec> hosts(List<HostSpec> before) {
+        var hosts = new LinkedHashMap<String, HostSpec>();
+        before.forEach(host -> hosts.put(host.address(), host));
+        for (var node : nodes) {
+            var host = node.host();
+            hosts.merge(
+                    host.address(),
+                    host,
+                    (old, _) -> ExternalSpec.host(old.name(), old.address(), host.ssh()));
+        }
+        if (hosts.values().stream().map(HostSpec::name).distinct().count() < hosts.size()
+                || hosts.values().stream().filter(HostSpec::local).count() > 1
+                || nodes.stream().map(node -> node.host().address()).distinct().count()
+                        < nodes.size()) {
+            throw badInput(
+                    ErrorCode.DISCOVERY_FAILED,
+                    "two nodes have the same name, address or machine: "
+                            + Stream.concat(before.stream(), nodes.stream().map(Node::host))
+                                    .map(host -> "%s (%s)".formatted(host.name(), host.address()))
+                                    .collect(Collectors.joining(", ")),
+                    "list each node of one cluster once, and remove former nodes from the spec with"
+                            + " quorate cluster apply");
+        }
+        return List.copyOf(hosts.values());
+    }
+
+    /// A restore in place would overwrite the nodes of another cluster. The connection check then
+    /// verifies that all endpoints belong together.
+    private void requireAdoptedCluster(List<URI> endpoints) throws IOException {
+        var known = new ArrayList<>(endpoints);
+        state.knownMembers()
+                .members()
+                .forEach(member -> member.endpoint().map(URI::create).ifPresent(known::add));
+        if (nodes.stream()
+                .noneMatch(node ->
+                        known.contains(node.url())
+                                || (node.ssh().isEmpty()
+                                        && known.containsAll(node.found().spec().endpoints())))) {
+            throw badInput(
+                    ErrorCode.ENDPOINTS_DIFFER,
+                    "cluster \"%s\" is already adopted, and %s is not one of its known members"
+                            .formatted(cluster, nodes.getFirst().url()),
+                    "quorate cluster status %s  # lists the members; include one in --ssh, or use another cluster name"
+                            .formatted(cluster));
+        }
+    }
+
+    /// Reads the credentials that the final settings expect in the state directory.
+    ///
+    /// @param report receives a sentence about each copy
+    /// @return the content by destination
+    public Map<Path, String> copies(ExternalSpec spec, Consumer<String> report) {
+        var copies = new HashMap<Path, String>();
+        for (var node : nodes.stream().limit(1).toList()) {
+            var own = node.found().spec();
+            own.caFile()
+                    .filter(_ -> spec.caFile().equals(Optional.of(state.copiedCaFile())))
+                    .ifPresent(file -> {
+                        copies.put(state.copiedCaFile(), certificates(read(node, file)));
+                        report.accept(
+                                "the CA certificate is copied from %s on %s"
+                                        .formatted(file, node.label()));
+                    });
+            own.client()
+                    .filter(_ ->
+                            spec.client()
+                                    .filter(client ->
+                                            client.keyFile().equals(state.copiedClientFile()))
+                                    .isPresent())
+                    .ifPresent(client -> {
+                        // One file, so that a certificate and its key are replaced together.
+                        copies.put(
+                                state.copiedClientFile(),
+                                certificates(read(node, client.certFile()))
+                                        + read(node, client.keyFile()));
+                        report.accept(
+                                "the client certificate and its key are copied from %s on %s"
+                                        .formatted(client.certFile(), node.label()));
+                        report.accept("after they are renewed there, run this command again");
+                    });
+        }
+        return copies;
+    }
+
+    /// Leaves out any private key in the same file.
+    private static String certificates(String pem) {
+        return CERTIFICATE
+                .matcher(pem)
+                .results()
+                .map(MatchResult::group)
+                .collect(Collectors.joining("\n", "", "\n"));
+    }
+
+    private static String read(Node node, Path file) {
+        try {
+            return node.files().read(file);
+        } catch (IOException e) {
+            throw AdoptionErrors.unreadable("on %s the file".formatted(node.label()), file, e);
+        }
+    }
+}

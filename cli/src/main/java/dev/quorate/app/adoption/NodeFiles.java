@@ -1,0 +1,72 @@
+package dev.quorate.app.adoption;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+
+/// The read access to a machine that discovery needs.
+interface NodeFiles {
+    /// Reads a file as UTF-8, and replaces invalid bytes.
+    String read(Path file) throws IOException;
+
+    Path readLink(Path link) throws IOException;
+
+    /// @throws AccessDeniedException if a closed directory hides the path
+    boolean exists(Path path) throws AccessDeniedException;
+
+    boolean isSameFile(Path first, Path second) throws IOException;
+
+    /// Returns the directories in `proc` that may belong to an etcd process.
+    List<Path> processes(Path proc) throws IOException;
+
+    /// Like [Files#exists], returns false for a path that cannot be checked.
+    default boolean isVisible(Path path) {
+        try {
+            return exists(path);
+        } catch (AccessDeniedException e) {
+            return false;
+        }
+    }
+
+    /// The files of this machine, with the permissions of this process.
+    final class Local implements NodeFiles {
+        @Override
+        public String read(Path file) throws IOException {
+            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        }
+
+        @Override
+        public Path readLink(Path link) throws IOException {
+            return Files.readSymbolicLink(link);
+        }
+
+        @Override
+        public boolean exists(Path path) throws AccessDeniedException {
+            try {
+                Files.readAttributes(path, BasicFileAttributes.class);
+                return true;
+            } catch (AccessDeniedException e) {
+                throw e;
+            } catch (IOException e) {
+                return false;
+            }
+        }
+
+        @Override
+        public boolean isSameFile(Path first, Path second) throws IOException {
+            return Files.isSameFile(first, second);
+        }
+
+        @Override
+        public List<Path> processes(Path proc) throws IOException {
+            try (var entries = Files.list(proc)) {
+                return entries.filter(entry -> entry.getFileName().toString().matches("[0-9]+"))
+                        .toList();
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package dev.quorate.app.adoption;
+
+import dev.quorate.app.Errors;
+import dev.quorate.manager.host.ssh.SshConnection;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The files of a node, read as root over SSH. A failure of SSH is unchecked, so that discovery
+/// does not mistake it for a missing file.
+record SshFiles(SshConnection connection) implements NodeFiles {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    @Override
+    public String read(Path file) throws IOException {
+        return output("cat -- \"$1\"", file);
+    }
+
+    @Override
+    public Path readLink(Path link) throws IOException {
+        return Path.of(output("readlink -n -- \"$1\"", link));
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return run("[ -e \"$1\" ]", path).exitCode() == 0;
+    }
+
+    @Override
+    public boolean isSameFile(Path first, Path second) {
+        return run("[ \"$1\" -ef \"$2\" ]", first, second).exitCode() == 0;
+    }
+
+    @Override
+    public List<Path> processes(Path proc) {
+        return run("grep -lszE '^(.*/)?etcd$' \"$1\"/[0-9]*/cmdline", proc)
+                .out()
+                .lines()
+                .map(file -> Path.of(file.replaceFirst("/cmdline$", "")))
+                .toList();
+    }
+
+    private String output(String script, Path path) throws IOException {
+        var result = run(script, path);
+        if (result.exitCode() != 0) {
+            throw exists(path)
+                    ? new FileSystemException(path.toString(), null, result.err().strip())
+                    : new NoSuchFileException(path.toString());
+        }
+        return result.out();
+    }
+
+    private SshConnection.Result run(String script, Path... paths) {
+        try {
+            return connection.run(script, Stream.of(paths).map(Path::toString).toList(), TIMEOUT);
+        } catch (IOException e) {
+            throw Errors.toOperatorException(e).withUnchanged(AdoptionErrors.UNCHANGED);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new UncheckedIOException(new InterruptedIOException());
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+
+import java.io.IOException;
+import java.net.URI;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// The answer to `restore run --in-place` for an external cluster that Quorate cannot restore in
+/// place.
+///
+/// @param procedure the lines of the distribution's own procedure; empty if the refusal has a
+///   simpler remedy
+public record ManualRestore(List<String> procedure, OperatorException refusal) {
+    /// Returns empty if Quorate can restore the cluster in place.
+    ///
+    /// @param restoreCommand selects the restore target, and lacks only a destination
+    public static Optional<ManualRestore> of(Cluster cluster, String restoreCommand, Instant now)
+            throws IOException {
+        var external = cluster.spec().external().orElse(null);
+        if (external == null
+                || (external.installation() == Installation.KUBEADM
+                        && !external.hosts().isEmpty())) {
+            return Optional.empty();
+        }
+        var name = cluster.name();
+        var members = cluster.knownMembers().members();
+        if (external.installation() == Installation.KUBEADM) {
+            var nodes =
+                    members.stream()
+                            .flatMap(member -> member.peerUrls().stream().limit(1))
+                            .map(url -> URI.create(url).getHost())
+                            .collect(Collectors.joining(","));
+            return Optional.of(
+                    new ManualRestore(
+                            List.of(),
+                            refusal(
+                                    "cannot restore cluster \"%s\" in place: it is external, and its spec lists no hosts"
+                                            .formatted(name),
+                                    """
+                                    quorate cluster adopt %1$s --ssh %2$s  # adds the hosts while etcd responds; USER@HOST selects another login
+                                    quorate cluster apply -c %1$s -f FILE  # if etcd is down: FILE is a copy of %3$s with spec.hosts
+                                    quorate dr runbook -c %1$s  # how to restore it by hand\
+                                    """
+                                            .formatted(
+                                                    name,
+                                                    nodes.isEmpty()
+                                                            ? external.endpoints()
+                                                                    .getFirst()
+                                                                    .getHost()
+                                                            : nodes,
+                                                    cluster.state().specFile()))));
+        }
+        var file = name + "-restored.db";
+        var toFile = "%s --to-file %s".formatted(restoreCommand, file);
+        var steps = new ArrayList<OwnerProcedure.Step>();
+        steps.add(
+                new OwnerProcedure.Step(
+                        "Write the restored file, and copy it to %s on every etcd node:"
+                                .formatted(OwnerProcedure.SNAPSHOT),
+                        toFile));
+        steps.addAll(
+                new OwnerProcedure(
+                                external.installation(),
+                                members,
+                                Long.toString(now.getEpochSecond()))
+                        .restore());
+        steps.add(
+                new OwnerProcedure.Step(
+                        "Check the cluster. Then delete the restored file here and on every node,"
+                                + " because it contains all secrets:",
+                        "quorate cluster status " + name));
+        var lines = new ArrayList<String>();
+        for (var i = 0; i < steps.size(); i++) {
+            lines.add("%d. %s".formatted(i + 1, steps.get(i).text()));
+            steps.get(i).commands().forEach(command -> lines.add("     " + command));
+        }
+        return Optional.of(
+                new ManualRestore(
+                        lines,
+                        refusal(
+                                        "cannot restore cluster \"%s\" in place: it is external (%s), and Quorate automates this only for kubeadm"
+                                                .formatted(name, external.installation().label()),
+                                        toFile
+                                                + "  # step 1 of the procedure; run the other steps"
+                                                + " as root")
+                                .with("procedure", lines)));
+    }
+
+    private static OperatorException refusal(String problem, String remedy) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.CLUSTER_EXTERNAL,
+                problem,
+                "Nothing was changed.",
+                remedy);
+    }
+}
