@@ -101,7 +101,15 @@ public sealed interface CertificateStatus {
     /// Returns the status of a client certificate that Quorate uses but did not issue, or empty if
     /// it is unreadable.
     static Optional<Usable> ofExternal(Path file, Instant now) throws IOException {
-        return withoutKey(Kind.CLIENT, ClusterPki.OWN_CLIENT, file, now);
+        try {
+            // Unlike Quorate's own files, this one may also contain the key.
+            var certificate = PemFile.anyCertificates(file).getFirst();
+            return Optional.of(
+                    usable(Kind.CLIENT, ClusterPki.OWN_CLIENT, certificate, certificate, now));
+        } catch (OperatorException _) {
+            // The failed connection reports the problem.
+            return Optional.empty();
+        }
     }
 
     private static Optional<Usable> withoutKey(Kind kind, String owner, Path file, Instant now)
