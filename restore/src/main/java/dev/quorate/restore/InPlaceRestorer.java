@@ -14,7 +14,6 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.OperationListener;
-import dev.quorate.manager.control.OperationReport;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -22,7 +21,6 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.install.EtcdutlRestore;
-import dev.quorate.restore.verify.RestoreVerification;
 import dev.quorate.restore.verify.RestoreVerifier;
 
 import java.io.IOException;
@@ -35,16 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Replaces the members of an existing cluster with members restored from a snapshot. The caller
-/// holds the cluster lock.
-///
-/// 1. [#prepare] builds the data and transfers it to the hosts while the old members still run.
-/// 2. [#begin] writes the new incarnation to the cluster record. That one write supersedes the old
-///    members and suspends automatic repair.
-/// 3. [#replaceMembers] stops the old members, and starts and verifies the new ones. It needs only
-///    the record and the snapshot file, so another process can resume it without the source.
-/// 4. [#finish] marks the cluster as active. Until then, the same command resumes the restore.
-public final class InPlaceRestorer {
+/// Replaces the data of a managed cluster, with new members that the planner starts.
+public final class InPlaceRestorer implements DataReplacement {
     private final Cluster cluster;
     private final EtcdBinaries binaries;
 
@@ -57,9 +47,6 @@ public final class InPlaceRestorer {
         this.cluster = cluster;
         this.binaries = binaries;
     }
-
-    /// The steps and the verification of a finished restore.
-    public record Report(OperationReport operation, RestoreVerification verification) {}
 
     /// Returns whether the cluster has an unfinished restore whose snapshot file still exists.
     public static boolean resumable(Cluster cluster) throws IOException {
@@ -74,11 +61,11 @@ public final class InPlaceRestorer {
                 record.incarnation(), record.inPlace().orElseThrow().placements());
     }
 
-    private static Path snapshot(Cluster cluster, ClusterRecord record) throws IOException {
+    static Path snapshot(Cluster cluster, ClusterRecord record) throws IOException {
         return cluster.state().scratch().resolve(record.incarnation() + ".db");
     }
 
-    /// Builds and verifies the snapshot, and stages each member's data on its host.
+    @Override
     public void prepare(
             SnapshotRebuilder source,
             Intent.Restore intent,
@@ -138,7 +125,7 @@ public final class InPlaceRestorer {
         }
     }
 
-    /// Deletes the output of [#prepare] for a restore that will not begin.
+    @Override
     public void discard(Intent.Restore intent, HeldLock lock)
             throws IOException, InterruptedException {
         lock.check();
@@ -155,9 +142,7 @@ public final class InPlaceRestorer {
         }
     }
 
-    /// Commits to the prepared restore, and abandons an unfinished one.
-    ///
-    /// @param next the record in state `RESTORING`
+    @Override
     public void begin(ClusterRecord next, HeldLock lock) throws IOException, InterruptedException {
         var before = cluster.record();
         DurableFiles.rename(rebuilt.orElseThrow().file(), snapshot(cluster, next));
@@ -172,14 +157,14 @@ public final class InPlaceRestorer {
         }
     }
 
-    /// Runs or resumes the restore that the cluster record describes.
+    @Override
     public Report replaceMembers(
             String command, String user, Duration timeout, HeldLock lock, OperationListener steps)
             throws IOException, InterruptedException {
         var record = cluster.record();
         var intent = intent(record);
         var file = snapshot(cluster, record);
-        var expected = rebuilt.isPresent() ? rebuilt.get() : verified(file);
+        var expected = expected(file, rebuilt);
         if (cluster.spec().members() != intent.placements().size()) {
             cluster.write(cluster.spec().withMembers(intent.placements().size()));
         }
@@ -191,27 +176,32 @@ public final class InPlaceRestorer {
                         Optional.of(new Staged(new EtcdutlRestore(binaries, file), prepared)),
                         steps);
         // The planner has already confirmed that every member is of the new incarnation.
-        var verification =
-                new RestoreVerifier(
-                                "",
-                                new RebuildResult(
-                                        file,
-                                        expected.revision(),
-                                        expected.compactRevision(),
-                                        expected.hashKv(),
-                                        expected.report(),
-                                        0,
-                                        List.of()))
-                        .verify(cluster);
-        return new Report(operation, verification);
+        var verification = new RestoreVerifier("", expected).verify(cluster);
+        return new Report(operation.operation(), operation.took(), verification);
     }
 
-    /// Ends the restore, after which the same command would start a new one.
+    @Override
     public void finish(HeldLock lock) throws IOException, InterruptedException {
         var record = cluster.record();
         lock.check();
         cluster.state().write(record.in(ClusterRecord.State.ACTIVE));
         removePartialFiles(record);
+    }
+
+    /// Describes the snapshot file of a restore that has begun.
+    ///
+    /// @param rebuilt the result from before the file was renamed; empty for a resumed restore
+    static RebuildResult expected(Path file, Optional<RebuildResult> rebuilt)
+            throws IOException, InterruptedException {
+        var known = rebuilt.isPresent() ? rebuilt.get() : verified(file);
+        return new RebuildResult(
+                file,
+                known.revision(),
+                known.compactRevision(),
+                known.hashKv(),
+                known.report(),
+                0,
+                List.of());
     }
 
     private static RebuildResult verified(Path file) throws IOException, InterruptedException {

@@ -146,6 +146,18 @@ class KubeadmIT {
                     .containsIgnoringCase("passed");
             assertThat(run(node, "quorate dr runbook -c prod").expect(0).out())
                     .contains("kubeadm", "/etc/kubernetes/manifests", "etcdutl snapshot restore");
+
+            // The node is the spec's only host, and has `local: true`.
+            assertThat(
+                            run(
+                                            node,
+                                            "quorate restore run -c prod --to-revision %d --in-place --confirm prod"
+                                                    .formatted(revision))
+                                    .expect(0)
+                                    .out())
+                    .contains("every member matches the source");
+            assertThat(kubernetes.kubectl(node, "-n", "shop", "get", "configmaps", "-o", "name"))
+                    .contains("configmap/prices");
         }
     }
 

@@ -326,13 +326,20 @@ public final class SnapshotBackup {
                                                 pem(pki.clientCaCertificate())),
                                 now),
                         signer);
+        // If the owner of an external cluster replaces it later, the fork point is unknown.
+        var replaced =
+                cluster.isExternal()
+                        && repository.lineages(signer.verifyingKey()).manifests().stream()
+                                .anyMatch(other ->
+                                        other.token().equals(record.incarnation())
+                                                && !other.lineage().equals(lineage));
         lock.check();
         repository.openLineage(
                 new LineageManifest(
                         lineage,
                         record.incarnation(),
                         "%016x".formatted(membership.clusterId()),
-                        LineageOrigin.parse(record.origin()),
+                        LineageOrigin.parse(record.origin()).filter(_ -> !replaced),
                         cluster.isExternal()
                                 ? now
                                 : record.inPlace()

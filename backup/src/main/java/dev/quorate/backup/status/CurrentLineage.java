@@ -27,9 +27,13 @@ public record CurrentLineage(int format, String lineage, Instant since, Optional
         if (before.filter(lineage.text()::equals).isPresent()) {
             return Optional.empty();
         }
-        // The operator has asked for the new lineage of an in-place restore.
+        // The operator has asked for the first lineage of an in-place restore.
         var record = state.record();
-        var expected = record.inPlace().isPresent() && lineage.isOf(record.incarnation());
+        var expected =
+                record.inPlace().isPresent()
+                        && lineage.isOf(record.incarnation())
+                        && before.filter(old -> new LineageId(old).isOf(record.incarnation()))
+                                .isEmpty();
         var current =
                 new CurrentLineage(FORMAT, lineage.text(), now, before.filter(_ -> !expected));
         if (current.change().isPresent()) {

@@ -16,6 +16,7 @@ import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.app.cluster.RolloutService;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.restore.ExternalBinaries;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.status.IncompleteLifecycle;
@@ -35,6 +36,7 @@ import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -43,11 +45,14 @@ import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.DataReplacement;
 import dev.quorate.restore.InPlaceHosts;
 import dev.quorate.restore.InPlaceRestorer;
+import dev.quorate.restore.KubeadmRestorer;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
+import dev.quorate.restore.kubeadm.ControlPlane;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -64,8 +69,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Replaces the data of a managed cluster, and keeps its name, endpoints, CAs and repository.
-/// Restore, undo and quorum recovery differ only in how they choose the source.
+/// Replaces the data of a managed or kubeadm cluster, and keeps its name, endpoints, CAs and
+/// repository. Restore, undo and quorum recovery differ only in how they choose the source.
 ///
 /// One instance serves one command. Closing it deletes the temporary files of its plan.
 public final class InPlaceService implements Closeable {
@@ -86,6 +91,9 @@ public final class InPlaceService implements Closeable {
 
     /// The version that the members last ran. An unfinished restore has stored it in the spec.
     private final EtcdVersion version;
+
+    /// The nodes of a kubeadm cluster; empty for a managed cluster.
+    private final Optional<ControlPlane> kubeadm;
 
     /// The options that all three commands share.
     ///
@@ -123,7 +131,15 @@ public final class InPlaceService implements Closeable {
         this.progress = progress;
         this.record = cluster.record();
         this.spec = cluster.spec();
-        this.version = restoring() ? spec.version() : cluster.memberVersions().highest(spec);
+        if (cluster.isExternal()) {
+            try (var _ = progress.task("Reading the manifests on the nodes")) {
+                this.kubeadm = Optional.of(ControlPlane.read(cluster, app.stateRoot()));
+            }
+            this.version = kubeadm.get().version().runnable();
+        } else {
+            this.kubeadm = Optional.empty();
+            this.version = restoring() ? spec.version() : cluster.memberVersions().highest(spec);
+        }
         if (!restoring()) {
             refuseIf(IncompleteLifecycle.of(cluster));
         }
@@ -202,6 +218,9 @@ public final class InPlaceService implements Closeable {
                         CertificateValidity.read(spec, cluster.pki(), view.at()),
                         view,
                         view.at()));
+        if (kubeadm.isPresent()) {
+            kubeadm.get().requireMembers(cluster, view);
+        }
         return view;
     }
 
@@ -237,12 +256,17 @@ public final class InPlaceService implements Closeable {
         var last = record.inPlace().orElseThrow();
         var hosts = last.placements().stream().flatMap(at -> view.host(at.host()).stream());
         return last.request().equals(request)
-                && hosts.filter(HostView::reachable).count() == last.placements().size();
+                && (kubeadm.isPresent()
+                        ? kubeadm.get().placements().equals(last.placements())
+                        : hosts.filter(HostView::reachable).count() == last.placements().size());
     }
 
     private InPlacePlan resumption() throws IOException, InterruptedException {
         var last = record.inPlace().orElseThrow();
-        var preview = cluster.preview(InPlaceRestorer.intent(record), spec);
+        var steps =
+                kubeadm.isPresent()
+                        ? KubeadmRestorer.steps(kubeadm.get().installed(record))
+                        : steps(cluster.preview(InPlaceRestorer.intent(record), spec));
         return new InPlacePlan(
                 cluster.name(),
                 true,
@@ -253,7 +277,7 @@ public final class InPlaceService implements Closeable {
                 Optional.empty(),
                 last.placements(),
                 List.of(),
-                steps(preview),
+                steps,
                 List.of(
                         "This resumes the restore that began at %s."
                                 .formatted(Text.time(last.at()))),
@@ -266,6 +290,10 @@ public final class InPlaceService implements Closeable {
     }
 
     private Intent.Restore intent(ClusterView view) throws IOException {
+        var incarnation = app.clusters().incarnation(cluster.name());
+        if (kubeadm.isPresent()) {
+            return new Intent.Restore(incarnation, kubeadm.get().placements());
+        }
         requireSilent(view);
         if (!options.skipUnreachable()) {
             requireFenceable(view, List.of());
@@ -281,7 +309,7 @@ public final class InPlaceService implements Closeable {
                     "quorate cluster status -c %1$s\n"
                             + "quorate restore plan -c %1$s --latest  # to restore on other hosts");
         }
-        return new Intent.Restore(app.clusters().incarnation(cluster.name()), placements);
+        return new Intent.Restore(incarnation, placements);
     }
 
     /// No override applies here: a member that answers Quorate can also answer clients.
@@ -329,8 +357,11 @@ public final class InPlaceService implements Closeable {
         var work = new TemporaryDirectory(ScratchDirectory.at(cluster.state().scratch()).newFile());
         resources.push(work::close);
         var sources =
-                new RecoverySources(app, cluster, state, version, work, progress)
-                        .find(view, options.store());
+                new RecoverySources(app, cluster, state, () -> binaries(version), work, progress)
+                        .find(
+                                view,
+                                kubeadm.map(ControlPlane::nodes).orElse(List.of()),
+                                options.store());
         var trusted = sources.stream().filter(source -> source.problem().isEmpty()).toList();
         long best = highestRevision(trusted);
         var selected =
@@ -441,54 +472,12 @@ public final class InPlaceService implements Closeable {
             Optional<String> selected,
             List<String> notes)
             throws IOException, InterruptedException {
-        var members = work.intent().placements();
-        var preview = PlanPreview.ofInPlace(spec, view, work.intent());
-        refuseIf(Optional.of(preview.end()));
-        var unfenced =
-                new InPlaceHosts(spec, view).unfenced().stream().map(HostView::name).toList();
-        if (!unfenced.isEmpty()) {
-            notes.add(
-                    "The members on %s cannot be stopped now. If they return, they can serve old data until the daemon or `cluster apply` stops them."
-                            .formatted(String.join(", ", unfenced)));
-        }
-        if (members.size() < spec.members()) {
-            notes.add(
-                    "Only %s usable, so the spec is changed to %s. When more are, run: quorate cluster scale %d -c %s"
-                            .formatted(
-                                    Text.count(members.size(), "host is", "hosts are"),
-                                    Text.count(members.size(), "member"),
-                                    spec.members(),
-                                    cluster.name()));
-        }
-        if (members.stream()
-                .anyMatch(at -> view.host(at.host()).filter(HostView::owned).isEmpty())) {
-            notes.add(
-                    "The endpoints may change. Afterward, compare your clients with: quorate"
-                            + " cluster endpoints -c "
-                            + cluster.name());
-        }
+        var steps =
+                kubeadm.isPresent() ? kubeadmSteps(work, notes) : managedSteps(work, view, notes);
         if (restoring()) {
             notes.add(
                     "This replaces an unfinished restore. Its data is quarantined, and also backed"
                             + " up if its members have quorum.");
-        }
-        var restored = work.version();
-        if (!restored.equals(version)) {
-            notes.add(
-                    "etcd %s cannot read this backup, so the cluster and its spec are changed to etcd %s."
-                            .formatted(version, restored));
-            var flags = new RolloutService(app).removedFlags(spec, restored, progress).orElse(null);
-            if (flags != null) {
-                throw refused(
-                        flags.code(),
-                        "this backup needs another etcd version, and " + flags.problem(),
-                        "quorate cluster apply -f FILE -c %1$s  # without these flags; or restore a"
-                                + " later point");
-            }
-        } else if (!version.equals(spec.version())) {
-            notes.add(
-                    "The members last ran etcd %s, so the spec is changed from %s to that version."
-                            .formatted(version, spec.version()));
         }
         var source = work.source().preview();
         if (selected.isPresent()) {
@@ -517,22 +506,100 @@ public final class InPlaceService implements Closeable {
                 source.plan().point().revision(),
                 served,
                 discarded,
-                members,
-                unfenced,
-                steps(preview),
+                work.intent().placements(),
+                unfenced(view),
+                steps,
                 notes,
                 Optional.of(source).filter(_ -> selected.isEmpty()),
                 Optional.of(work));
     }
 
+    private List<String> unfenced(ClusterView view) {
+        return new InPlaceHosts(spec, view).unfenced().stream().map(HostView::name).toList();
+    }
+
+    /// Checks the restore of a managed cluster, adds its notes, and returns its steps.
+    private List<String> managedSteps(Work work, ClusterView view, List<String> notes)
+            throws IOException, InterruptedException {
+        var members = work.intent().placements();
+        var preview = PlanPreview.ofInPlace(spec, view, work.intent());
+        refuseIf(Optional.of(preview.end()));
+        var unfenced = unfenced(view);
+        if (!unfenced.isEmpty()) {
+            notes.add(
+                    "The members on %s cannot be stopped now. If they return, they can serve old data until the daemon or `cluster apply` stops them."
+                            .formatted(String.join(", ", unfenced)));
+        }
+        if (members.size() < spec.members()) {
+            notes.add(
+                    "Only %s usable, so the spec is changed to %s. When more are, run: quorate cluster scale %d -c %s"
+                            .formatted(
+                                    Text.count(members.size(), "host is", "hosts are"),
+                                    Text.count(members.size(), "member"),
+                                    spec.members(),
+                                    cluster.name()));
+        }
+        if (members.stream()
+                .anyMatch(at -> view.host(at.host()).filter(HostView::owned).isEmpty())) {
+            notes.add(
+                    "The endpoints may change. Afterward, compare your clients with: quorate"
+                            + " cluster endpoints -c "
+                            + cluster.name());
+        }
+        var restored = work.version();
+        if (!restored.equals(version)) {
+            notes.add(
+                    "etcd %s cannot read this backup, so the cluster and its spec are changed to etcd %s."
+                            .formatted(version, restored));
+            var flags = new RolloutService(app).removedFlags(spec, restored, progress).orElse(null);
+            if (flags != null) {
+                throw refused(
+                        flags.code(),
+                        "this backup needs another etcd version, and " + flags.problem(),
+                        "quorate cluster apply -f FILE -c %1$s  # without these flags; or restore a"
+                                + " later point");
+            }
+        } else if (!version.equals(spec.version())) {
+            notes.add(
+                    "The members last ran etcd %s, so the spec is changed from %s to that version."
+                            .formatted(version, spec.version()));
+        }
+        return steps(preview);
+    }
+
+    /// Checks the restore of a kubeadm cluster, adds its notes, and returns its steps.
+    private List<String> kubeadmSteps(Work work, List<String> notes) {
+        if (!work.version().equals(version)) {
+            throw refused(
+                    ErrorCode.VERSION_SKEW,
+                    "cannot restore a backup of etcd %s: the nodes run etcd %s"
+                            .formatted(work.version(), kubeadm.orElseThrow().version()),
+                    "quorate backup list -c %1$s  # shows the other backups");
+        }
+        notes.add(
+                "The Kubernetes API is unavailable for a minute or two. The kubelet on each control"
+                        + " plane node is restarted; workloads keep running.");
+        return KubeadmRestorer.steps(false);
+    }
+
+    private EtcdBinaries binaries(EtcdVersion wanted) throws IOException, InterruptedException {
+        return kubeadm.isPresent()
+                ? new ExternalBinaries(app, cluster)
+                        .of(wanted, exact -> app.binaries(exact, progress))
+                : app.binaries(wanted, progress);
+    }
+
     /// Runs the restore, or resumes it.
-    public InPlaceResult apply(InPlacePlan plan) throws IOException, InterruptedException {
-        var restorer =
-                new InPlaceRestorer(
-                        cluster,
-                        app.binaries(plan.work().map(Work::version).orElse(version), progress));
+    public InPlaceResult apply(InPlacePlan confirmed) throws IOException, InterruptedException {
+        var plan = confirmed;
+        var binaries = binaries(plan.work().map(Work::version).orElse(version));
+        DataReplacement restorer =
+                kubeadm.isPresent()
+                        ? new KubeadmRestorer(
+                                cluster, kubeadm.get(), binaries, app.clock(), progress::note)
+                        : new InPlaceRestorer(cluster, binaries);
         var user = options.caller().user();
-        InPlaceRestorer.Report report;
+        DataReplacement.Report report;
         try (var lock =
                         cluster.lock(
                                 Role.OPERATION,
@@ -541,12 +608,18 @@ public final class InPlaceService implements Closeable {
                                 options.timeouts().lock());
                 var _ = progress.resumable()) {
             if (!cluster.record().equals(record) || !cluster.spec().equals(spec)) {
-                throw new OperatorException(
-                        Failure.BUSY,
-                        ErrorCode.CONFLICT,
-                        "cluster \"%s\" changed after this plan was made".formatted(cluster.name()),
-                        "Nothing was changed by this command.",
-                        "run the same command again to get a new plan");
+                throw changed();
+            }
+            if (undoesRunningControlPlane(plan)) {
+                try {
+                    KubeadmRestorer.stop(kubeadm.orElseThrow(), lock);
+                    plan = planUndo();
+                    if (plan.revision() < confirmed.revision()) {
+                        throw noSource(plan.sources(), confirmed.source());
+                    }
+                } catch (OperatorException failed) {
+                    throw unfinished(failed);
+                }
             }
             if (plan.work().isPresent()) {
                 restorer.begin(prepare(restorer, plan, plan.work().get(), lock), lock);
@@ -580,7 +653,7 @@ public final class InPlaceService implements Closeable {
         var done = cluster.record();
         // Otherwise the outage began before this command.
         var outage =
-                Optional.of(report.operation().took())
+                Optional.of(report.took())
                         .filter(_ ->
                                 !restoring()
                                         && !done.inPlace()
@@ -592,7 +665,7 @@ public final class InPlaceService implements Closeable {
         var verified = report.verification();
         return new InPlaceResult(
                 cluster.name(),
-                report.operation().operation(),
+                report.operation(),
                 LineageId.of(verified.clusterId(), done.incarnation()).text(),
                 plan.revision(),
                 plan.servedRevision(),
@@ -603,9 +676,19 @@ public final class InPlaceService implements Closeable {
                 outage);
     }
 
+    /// A restore may have been killed before it stopped the API servers. They accept writes until
+    /// they are stopped, so the undo must read the data again afterward.
+    private boolean undoesRunningControlPlane(InPlacePlan plan)
+            throws IOException, InterruptedException {
+        return kubeadm.isPresent()
+                && plan.work().filter(work -> work.request().equals(UNDO)).isPresent()
+                && restoring()
+                && kubeadm.get().uses(undoSource().incarnation(), record);
+    }
+
     /// Does everything that can be done while the old members run, and returns the new record.
     private ClusterRecord prepare(
-            InPlaceRestorer restorer, InPlacePlan plan, Work work, HeldLock lock)
+            DataReplacement restorer, InPlacePlan plan, Work work, HeldLock lock)
             throws IOException, InterruptedException {
         var source = work.source().preview().plan();
         try {
@@ -623,11 +706,22 @@ public final class InPlaceService implements Closeable {
             if (work.request().startsWith(RECOVERY)) {
                 requireNoQuorum(view);
             }
-            requireSilent(view);
-            requireFenceable(view, plan.unreachableHosts());
-            refuseIf(Optional.of(PlanPreview.ofInPlace(spec, view, work.intent()).end()));
-            var saved = QuorumStarter.hasQuorum(view) ? save() : Optional.<String>empty();
-            Restorer.keepAccess(cluster, source.point().chain().base().manifest(), app.clock());
+            var current = QuorumStarter.hasQuorum(view);
+            if (kubeadm.isPresent()) {
+                if (!ControlPlane.read(cluster, app.stateRoot()).equals(kubeadm.get())) {
+                    throw changed();
+                }
+                // The old members of an unfinished restore are not in the record's lineage.
+                current &= !restoring() || kubeadm.get().installed(record);
+            } else {
+                requireSilent(view);
+                requireFenceable(view, plan.unreachableHosts());
+                refuseIf(Optional.of(PlanPreview.ofInPlace(spec, view, work.intent()).end()));
+            }
+            var saved = current ? save() : Optional.<String>empty();
+            if (kubeadm.isEmpty()) {
+                Restorer.keepAccess(cluster, source.point().chain().base().manifest(), app.clock());
+            }
             var superseded =
                     Stream.concat(record.superseded().stream(), Stream.of(record.incarnation()))
                             .toList();
@@ -659,6 +753,15 @@ public final class InPlaceService implements Closeable {
             }
             throw failed;
         }
+    }
+
+    private OperatorException changed() {
+        return new OperatorException(
+                Failure.BUSY,
+                ErrorCode.CONFLICT,
+                "cluster \"%s\" changed after this plan was made".formatted(cluster.name()),
+                "Nothing was changed by this command.",
+                "run the same command again to get a new plan");
     }
 
     private Optional<String> save() throws IOException, InterruptedException {
@@ -706,7 +809,8 @@ public final class InPlaceService implements Closeable {
         var advice =
                 failed.remedy()
                         .lines()
-                        .filter(line -> line.matches("(quorate (member logs|host check)|ssh) .*"));
+                        .filter(line ->
+                                line.matches("(quorate (member logs|host check)|ssh|sudo) .*"));
         return failed.withUnchanged(
                         "The restore has not finished. The data from before it was not deleted.")
                 .withRemedy(

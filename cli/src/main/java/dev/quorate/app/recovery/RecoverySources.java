@@ -20,15 +20,18 @@ import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
-import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.Previous;
+import dev.quorate.restore.kubeadm.ControlPlane;
+import dev.quorate.restore.kubeadm.ControlPlane.Node;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,28 +40,51 @@ import java.util.Optional;
 /// that cannot be read is reported and does not hide the others.
 ///
 /// @param state the incarnation to look for
-/// @param version the etcd version that reads the members' data
+/// @param binaries finds the etcd that reads the members' data
 /// @param work keeps the members' snapshots until one is restored
 record RecoverySources(
         AppContext app,
         Cluster cluster,
         Previous state,
-        EtcdVersion version,
+        Binaries binaries,
         TemporaryDirectory work,
         ProgressListener progress) {
+    /// Finds or installs etcd, only when there is data to read.
+    interface Binaries {
+        EtcdBinaries get() throws IOException, InterruptedException;
+    }
+
+    private interface Copier {
+        void copyTo(Path member) throws IOException, InterruptedException;
+    }
+
     private interface Reader {
         RecoverySource read() throws IOException, InterruptedException;
     }
 
     /// Returns the members first. At the same revision they are the better source, because the
     /// archive has no changes of users and roles, and may need an identity to decrypt it.
-    List<RecoverySource> find(ClusterView view, Optional<StoreAddress> store)
+    List<RecoverySource> find(ClusterView view, List<Node> nodes, Optional<StoreAddress> store)
             throws IOException, InterruptedException {
         var sources = new ArrayList<RecoverySource>();
         for (var host : view.hosts()) {
             if (host.reachable()) {
                 sources.addAll(on(host));
             }
+        }
+        var unmarked = ControlPlane.unmarked(cluster.record());
+        for (var node : nodes) {
+            var etcd = node.etcd();
+            Copier copier =
+                    target ->
+                            node.shell()
+                                    .copyData(
+                                            etcd.dataDir(), state.incarnation(), unmarked, target);
+            sources.add(
+                    attempt(
+                            etcd.member(),
+                            node.name(),
+                            () -> read(etcd.member(), node.name(), 0, copier)));
         }
         var address =
                 store.isPresent()
@@ -142,37 +168,38 @@ record RecoverySources(
 
     private RecoverySource member(HostView host, String member, Optional<String> quarantined)
             throws IOException, InterruptedException {
-        var binaries = app.binaries(version, progress);
-        var directory =
-                work.resolve(
-                        host.name(), 2 * host.answered().map(status -> status.dbSize()).orElse(0L));
-        var file = directory.resolveSibling("%s-on-%s.db".formatted(member, host.name()));
-        try (var _ =
-                progress.task("Reading the data of %s on host %s".formatted(member, host.name()))) {
-            cluster.hosts()
-                    .copyData(
-                            host.spec(),
-                            quarantined,
-                            Files.createDirectories(
-                                            directory.resolve("data"), DurableFiles.OWNER_DIRECTORY)
-                                    .resolve("member"));
+        return read(
+                member,
+                host.name(),
+                host.answered().map(status -> status.dbSize()).orElse(0L),
+                target -> cluster.hosts().copyData(host.spec(), quarantined, target));
+    }
+
+    /// @param bytes the size of the database, or 0 if it is unknown
+    private RecoverySource read(String member, String host, long bytes, Copier copier)
+            throws IOException, InterruptedException {
+        var etcd = binaries.get();
+        var directory = work.resolve(host, 2 * bytes);
+        var file = directory.resolveSibling("%s-on-%s.db".formatted(member, host));
+        try (var _ = progress.task("Reading the data of %s on host %s".formatted(member, host))) {
+            copier.copyTo(
+                    Files.createDirectories(directory.resolve("data"), DurableFiles.OWNER_DIRECTORY)
+                            .resolve("member"));
             var lineage =
                     LineageId.of(
-                            new IsolatedEtcd(binaries, directory).snapshotTo(file).clusterId(),
+                            new IsolatedEtcd(etcd, directory).snapshotTo(file).clusterId(),
                             state.incarnation());
             try (var snapshot = SnapshotFile.open(file)) {
                 return switch (snapshot.verify(TrailerRule.REQUIRED)) {
                     case SnapshotVerdict.Intact(var report) ->
                             RecoverySource.usable(
                                     member,
-                                    host.name(),
+                                    host,
                                     report.revision(),
                                     new Point(new RestoreTarget.File(file), lineage));
                     case SnapshotVerdict.Corrupt(var findings) ->
                             RecoverySource.unusable(
-                                    member,
-                                    host.name(),
-                                    "the data is corrupt: " + findings.getFirst());
+                                    member, host, "the data is corrupt: " + findings.getFirst());
                 };
             }
         } finally {

@@ -1,11 +1,9 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
@@ -14,7 +12,6 @@ import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.RestorePlan;
@@ -27,7 +24,6 @@ import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -87,31 +83,15 @@ public record DrillService(AppContext app, BackupScope scope) {
         }
     }
 
-    /// Returns the etcd that runs a drill. An external cluster may run any release, on a machine
-    /// that can download nothing. So any installed release of its minor version will do, and the
-    /// last resort is a copy of the etcd that runs on this machine.
+    /// Returns the etcd that runs a drill.
     ///
     /// @param source finds or downloads one exact version
     public EtcdBinaries binaries(Plan plan, ClusterReconciler.Binaries source)
             throws IOException, InterruptedException {
-        if (!scope.cluster().orElseThrow().isExternal()) {
-            return source.of(plan.version());
-        }
-        var releases = app.releases();
-        var installed = releases.findMinor(plan.version());
-        try {
-            return installed.isPresent() ? installed.get() : source.of(plan.version());
-        } catch (OperatorException unavailable) {
-            var ports =
-                    scope.cluster().orElseThrow().endpoints().stream().map(Endpoint::port).toList();
-            for (var directory : new EtcdDiscovery(Path.of("/")).runningBinaries(ports)) {
-                var copied = releases.importRunning(plan.version(), directory);
-                if (copied.isPresent()) {
-                    return copied.get();
-                }
-            }
-            throw unavailable;
-        }
+        var cluster = scope.cluster().orElseThrow();
+        return cluster.isExternal()
+                ? new ExternalBinaries(app, cluster).of(plan.version(), source)
+                : source.of(plan.version());
     }
 
     public DrillRecord run(

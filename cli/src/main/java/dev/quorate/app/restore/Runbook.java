@@ -2,6 +2,7 @@ package dev.quorate.app.restore;
 
 import dev.quorate.Text;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -199,6 +200,14 @@ final class Runbook {
                                 + " directory, the latest point is that empty cluster, and the plan"
                                 + " names the `--to-revision` to use instead of `--latest`:",
                         commands.toFile("plan")));
+        if (owner.installation() == Installation.KUBEADM) {
+            step(
+                    new OwnerProcedure.Step(
+                            "If the spec lists the control plane nodes under `hosts` and all of"
+                                + " them are reachable, this one command on the manager restores"
+                                + " the cluster. Otherwise, follow the remaining steps:",
+                            commands.inPlace()));
+        }
         step(
                 new OwnerProcedure.Step(
                         "Write the snapshot file, and copy it to the same path on every etcd node."

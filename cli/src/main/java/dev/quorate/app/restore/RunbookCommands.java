@@ -50,6 +50,11 @@ record RunbookCommands(RunbookFacts facts) {
                 elsewhere("run", store, trust));
     }
 
+    /// Builds the command that restores the latest point in place.
+    String inPlace() {
+        return withIdentity("restore run --latest --in-place --confirm " + name());
+    }
+
     /// Builds the command that restores the latest point to a file, on any machine.
     String toFile(String verb) {
         var store =

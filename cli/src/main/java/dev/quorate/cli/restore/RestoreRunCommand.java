@@ -86,7 +86,7 @@ public final class RestoreRunCommand extends BaseCommand {
         var target = restore.target(app().clock().instant(), spec.commandLine());
         var terminal = terminal();
         refuseManualRestore(target);
-        try (var cluster = app().openManaged(flow.option.required());
+        try (var cluster = app().open(flow.option.required());
                 var service =
                         flow.service(
                                 app(), cluster, trust, caller(), terminal, spec.commandLine())) {

@@ -27,7 +27,7 @@ public final class RestoreUndoCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = app().openManaged(flow.option.required());
+        try (var cluster = app().open(flow.option.required());
                 var service =
                         flow.service(
                                 app(),

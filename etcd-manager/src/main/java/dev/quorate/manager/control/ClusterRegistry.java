@@ -322,7 +322,10 @@ public final class ClusterRegistry {
                     state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
             state.write(KnownMembers.NONE);
             state.write(
-                    before.map(record -> record.in(State.ACTIVE))
+                    before.map(record ->
+                                    record.state() == State.RESTORING
+                                            ? record
+                                            : record.in(State.ACTIVE))
                             .orElseGet(() ->
                                     new ClusterRecord(
                                             ClusterRecord.FORMAT,

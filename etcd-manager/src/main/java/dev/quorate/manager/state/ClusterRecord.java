@@ -12,8 +12,8 @@ import java.util.Optional;
 /// @param incarnation identifies the create or restore that the members descend from
 /// @param createdAt the time of the request
 /// @param origin the backup that was restored; empty for a new cluster
-/// @param external whether the cluster was adopted. It is then `ACTIVE`, or `DESTROYED` once it is
-///   forgotten.
+/// @param external whether the cluster was adopted. It is then `ACTIVE` or `RESTORING`, or
+///   `DESTROYED` once it is forgotten.
 public record ClusterRecord(
         int format,
         String name,

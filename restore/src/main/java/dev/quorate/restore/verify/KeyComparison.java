@@ -25,7 +25,7 @@ public interface KeyComparison {
     /// Returns a comparison that reads the keys with an etcd client.
     static KeyComparison served(Duration deadline) {
         return (cluster, member, rebuilt) -> {
-            var tls = Cluster.tls(cluster.pki());
+            var tls = cluster.credentials();
             try (var file = SnapshotFile.open(rebuilt.file());
                     var served = KeyValueClient.of(List.of(member), tls, deadline)) {
                 var kept = new BackupKeys(Rebuild.from(file), KeyScope.all());

@@ -18,7 +18,7 @@ public interface KeyCount {
     /// Returns an implementation that asks the members, with a deadline for the request.
     static KeyCount served(Duration deadline) {
         return (cluster, members, revision) -> {
-            try (var keyValues = KeyValueClient.of(members, Cluster.tls(cluster.pki()), deadline)) {
+            try (var keyValues = KeyValueClient.of(members, cluster.credentials(), deadline)) {
                 return keyValues.countAt(revision);
             }
         };

@@ -8,11 +8,10 @@ import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.AccessDenied;
-import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +24,8 @@ import java.util.List;
 /// of voters, the file's HashKV on every member at the first served revision, and the same number
 /// of keys.
 ///
-/// If an earlier run was interrupted before verification, clients may have verifyAfterCompaction
-/// the cluster since. After a compaction the members can be compared only with each other.
+/// If an earlier run was interrupted before verification, clients may have compacted the cluster
+/// since. After a compaction the members can be compared only with each other.
 ///
 /// Errors omit the hashes, because drill records store them unencrypted even if the backups are
 /// encrypted.
@@ -62,12 +61,24 @@ public record RestoreVerifier(
                                                 .formatted(cluster.name()),
                                         null))
                         .clusterId();
-        var members = view.voters();
+        int expected =
+                cluster.isExternal()
+                        ? cluster.record().inPlace().orElseThrow().placements().size()
+                        : cluster.spec().members();
         check(
-                members.size() == cluster.spec().members(),
+                view.voters().size() == expected,
                 cluster,
                 "found %s, expected %d"
-                        .formatted(Text.count(members.size(), "voter"), cluster.spec().members()));
+                        .formatted(Text.count(view.voters().size(), "voter"), expected));
+        // Some members of an external cluster may be unreachable from this machine.
+        var members =
+                view.voters().stream()
+                        .filter(voter -> !cluster.isExternal() || voter.answered().isPresent())
+                        .toList();
+        if (members.isEmpty()) {
+            throw unanswered(
+                    "cannot verify cluster %s: no member responds".formatted(cluster.name()), null);
+        }
         check(
                 !"%016x".formatted(clusterId).equals(sourceClusterId),
                 cluster,
@@ -120,12 +131,12 @@ public record RestoreVerifier(
     /// Returns each member's hash at the file's revision; empty if that revision is compacted.
     private List<MemberHash> samples(Cluster cluster, List<MemberView> members)
             throws EtcdException, IOException, InterruptedException {
-        // Older etcd versions return no hash at the compaction revision.
-        boolean newest =
-                file().revision() == file().compactRevision()
-                        && !cluster.spec().version().hashesAtCompactRevision();
         var samples = new ArrayList<MemberHash>();
         for (var member : members) {
+            // Older etcd versions return no hash at the compaction revision.
+            boolean newest =
+                    file().revision() == file().compactRevision()
+                            && !version(cluster, member).hashesAtCompactRevision();
             try {
                 var sample = hash(cluster, member, newest ? 0 : file().revision());
                 if (sample.compactRevision() > file().compactRevision()) {
@@ -144,11 +155,14 @@ public record RestoreVerifier(
 
     private static MemberHash hash(Cluster cluster, MemberView member, long revision)
             throws EtcdException, InterruptedException {
-        return cluster.etcd().hash(endpoint(member), revision, HASH_DEADLINE);
+        return cluster.etcd().hash(member.endpoint(), revision, HASH_DEADLINE);
     }
 
-    private static Endpoint endpoint(MemberView member) {
-        return Observer.endpoint(member.host().orElseThrow().spec());
+    private static EtcdVersion version(Cluster cluster, MemberView member) throws IOException {
+        return member.answered()
+                .filter(_ -> cluster.isExternal())
+                .flatMap(status -> EtcdVersion.reported(status.version()))
+                .orElse(cluster.spec().version());
     }
 
     private RestoreVerification verifyAfterCompaction(
@@ -185,7 +199,7 @@ public record RestoreVerifier(
             return;
         }
         // This linearizable read makes the member catch up with the first one.
-        cluster.etcd().members(endpoint(member), true, READ_DEADLINE);
+        cluster.etcd().members(member.endpoint(), true, READ_DEADLINE);
         var other = hash(cluster, member, first.revision());
         if (other.compactRevision() == first.compactRevision() && other.hash() != first.hash()) {
             throw new OperatorException(
@@ -236,7 +250,7 @@ public record RestoreVerifier(
             throws EtcdException, IOException, InterruptedException {
         for (int i = 0; i < members.size(); i++) {
             if (samples.get(i).revision() != file().revision()) {
-                var problem = comparison.of(cluster, endpoint(members.get(i)), rebuilt);
+                var problem = comparison.of(cluster, members.get(i).endpoint(), rebuilt);
                 check(
                         problem.isEmpty(),
                         cluster,
@@ -251,8 +265,7 @@ public record RestoreVerifier(
 
     private long keys(Cluster cluster, List<MemberView> members, long revision)
             throws EtcdException, IOException, InterruptedException {
-        return count.of(
-                cluster, members.stream().map(RestoreVerifier::endpoint).toList(), revision);
+        return count.of(cluster, members.stream().map(MemberView::endpoint).toList(), revision);
     }
 
     private static void check(boolean right, Cluster cluster, String otherwise) {

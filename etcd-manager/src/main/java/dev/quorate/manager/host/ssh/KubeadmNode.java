@@ -1,0 +1,166 @@
+package dev.quorate.manager.host.ssh;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.manager.host.GuardScript;
+import dev.quorate.manager.spec.HostSpec;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Reads and changes the static pods and etcd's data on a kubeadm control plane node, by running
+/// the functions of `kubeadm.sh`. Every call can be repeated.
+///
+/// `data` is etcd's data directory on the node. `unmarked` is the incarnation of data that Quorate
+/// did not restore.
+public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
+    /// The directory from which the kubelet runs static pods.
+    public static final String MANIFESTS = "/etc/kubernetes/manifests";
+
+    /// The directory that has the manifests while their pods are stopped.
+    public static final String STOPPED = MANIFESTS + "/.quorate-stopped";
+
+    private static final String SCRIPT = GuardScript.resource("ssh/kubeadm.sh");
+    private static final Duration CALL_MAX = Duration.ofMinutes(5);
+    private static final Duration COPY_MAX = Duration.ofHours(2);
+
+    /// Returns the content of each file in [#MANIFESTS] and [#STOPPED], by path.
+    public SortedMap<String, String> manifests() throws IOException, InterruptedException {
+        var files = new TreeMap<String, String>();
+        for (var line : call("inspect the control plane", "list_manifests").lines().toList()) {
+            var fields = line.split(" ", -1);
+            files.put(decoded(fields[0]), fields.length > 1 ? decoded(fields[1]) : "");
+        }
+        return files;
+    }
+
+    private static String decoded(String base64) {
+        return new String(Base64.getDecoder().decode(base64), UTF_8);
+    }
+
+    /// Returns the incarnation of the member's data, or an empty string if there is no data.
+    public String incarnation(String data, String unmarked)
+            throws IOException, InterruptedException {
+        return call("inspect " + data, "incarnation", data, unmarked);
+    }
+
+    public long freeBytes(String data) throws IOException, InterruptedException {
+        return Long.parseLong(call("inspect " + data, "free_bytes", data));
+    }
+
+    /// Uploads and verifies a `member` directory, in place of any that was staged before.
+    public void stage(String data, String incarnation, Path member)
+            throws IOException, InterruptedException {
+        var files = Upload.of(member, "member");
+        run(
+                "upload the restored data",
+                List.of("stage", data, incarnation, files.checksums()),
+                files,
+                CALL_MAX.plus(files.transferTime()),
+                Optional.empty());
+    }
+
+    public boolean isStaged(String data, String incarnation)
+            throws IOException, InterruptedException {
+        return !call("inspect " + data, "is_staged", data, incarnation).isEmpty();
+    }
+
+    public void discardStaged(String data) throws IOException, InterruptedException {
+        call("delete unused restored data", "discard", data);
+    }
+
+    /// Stops the API server, the controller manager and the scheduler, also across reboots.
+    public void stopApi() throws IOException, InterruptedException {
+        call("stop the API server", "stop_api");
+    }
+
+    /// Stops etcd, also across reboots.
+    public void stopEtcd(String peerUrls) throws IOException, InterruptedException {
+        call("stop etcd", "stop_etcd", peerUrls);
+    }
+
+    /// Quarantines the member's data and puts the staged data in its place.
+    public void swap(String data, String incarnation, String unmarked)
+            throws IOException, InterruptedException {
+        call("install the restored data", "swap", data, incarnation, unmarked);
+    }
+
+    /// Gives the kubelet this manifest for etcd, and does not wait.
+    public void startEtcd(String manifest) throws IOException, InterruptedException {
+        call("start etcd", "start_etcd", manifest);
+    }
+
+    /// Gives the kubelet the other manifests, and does not wait.
+    public void startApi() throws IOException, InterruptedException {
+        call("start the API server", "start_api");
+    }
+
+    /// Returns why the API server's `/readyz` fails, or an empty string.
+    public String readiness() throws IOException, InterruptedException {
+        return call("probe the API server", "readiness");
+    }
+
+    /// Downloads the `member` directory of an incarnation, whether in use or quarantined.
+    public void copyData(String data, String incarnation, String unmarked, Path target)
+            throws IOException, InterruptedException {
+        var archive = target.resolveSibling(target.getFileName() + ".tar.gz");
+        try {
+            var call = List.of("copy_data", data, incarnation, unmarked);
+            run("copy the data", call, _ -> {}, COPY_MAX, Optional.of(archive));
+            Download.unpack(archive, target);
+        } finally {
+            Files.deleteIfExists(archive);
+        }
+    }
+
+    private String call(String action, String... call) throws IOException, InterruptedException {
+        return run(action, List.of(call), _ -> {}, CALL_MAX, Optional.empty());
+    }
+
+    private String run(
+            String action,
+            List<String> call,
+            SshConnection.Payload payload,
+            Duration deadline,
+            Optional<Path> output)
+            throws IOException, InterruptedException {
+        try {
+            var result =
+                    new SshConnection(host, stateRoot, "-c " + cluster)
+                            .run(SCRIPT, call, payload, deadline, output);
+            if (result.exitCode() != 0) {
+                var reason = result.err().strip().lines().reduce((_, last) -> last);
+                throw failed(
+                        ErrorCode.NODE_COMMAND_FAILED,
+                        action,
+                        reason.orElse("exit code " + result.exitCode()));
+            }
+            return result.out().strip();
+        } catch (SshException denied) {
+            throw denied.error();
+        } catch (ConnectException silent) {
+            throw failed(ErrorCode.HOST_UNREACHABLE, action, String.valueOf(silent.getMessage()));
+        }
+    }
+
+    private OperatorException failed(ErrorCode code, String action, String reason) {
+        return new OperatorException(
+                Failure.HOST_ACCESS,
+                code,
+                "cannot %s on node %s: %s".formatted(action, host.name(), Text.printable(reason)),
+                "Nothing was changed.",
+                "quorate host check -c " + cluster);
+    }
+}

@@ -1,0 +1,224 @@
+package dev.quorate.restore.kubeadm;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.ssh.KubeadmNode;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/// The nodes of a kubeadm cluster with stacked etcd, as their manifests describe them. Reading them
+/// does not need etcd.
+public record ControlPlane(List<Node> nodes) {
+    private static final String UNCHANGED = "Nothing was changed.";
+    private static final List<String> COMPONENTS =
+            List.of("kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd");
+
+    /// A control plane node and its etcd member.
+    public record Node(KubeadmNode shell, EtcdManifest etcd) {
+        public String name() {
+            return shell.host().name();
+        }
+
+        /// Returns the incarnation of the member's data, or an empty string if there is no data.
+        public String incarnation(ClusterRecord record) throws IOException, InterruptedException {
+            return shell.incarnation(etcd.dataDir(), unmarked(record));
+        }
+    }
+
+    /// Returns the incarnation of data that Quorate did not restore.
+    public static String unmarked(ClusterRecord record) {
+        return record.state() == ClusterRecord.State.RESTORING
+                ? record.inPlace().orElseThrow().previous().incarnation()
+                : record.incarnation();
+    }
+
+    /// Reads the manifests of every node in the spec.
+    ///
+    /// @throws OperatorException if this is not a kubeadm cluster with hosts, a node is
+    ///   unreachable, or a manifest is missing, unusable or duplicated
+    public static ControlPlane read(Cluster cluster, Path stateRoot)
+            throws IOException, InterruptedException {
+        var external = cluster.spec().external().orElseThrow();
+        if (external.installation() != Installation.KUBEADM) {
+            cluster.requireManaged();
+        }
+        if (external.hosts().isEmpty()) {
+            throw incomplete(cluster, "the spec lists no hosts");
+        }
+        var nodes = new ArrayList<Node>();
+        for (var host : external.hosts()) {
+            var shell = new KubeadmNode(host, stateRoot, cluster.name());
+            nodes.add(new Node(shell, check(host, shell.manifests())));
+        }
+        return new ControlPlane(List.copyOf(nodes));
+    }
+
+    /// Requires exactly one manifest for each component, and returns etcd's.
+    ///
+    /// @param files the content of each file, by path
+    static EtcdManifest check(HostSpec host, Map<String, String> files) {
+        var path = "";
+        for (var component : COMPONENTS) {
+            var running = "%s/%s.yaml".formatted(KubeadmNode.MANIFESTS, component);
+            var stopped = "%s/%s.yaml".formatted(KubeadmNode.STOPPED, component);
+            path = files.containsKey(stopped) ? stopped : running;
+            if (!declares(files.getOrDefault(path, ""), component)) {
+                throw unusable(
+                        host,
+                        path,
+                        files.containsKey(path)
+                                ? "does not declare the pod kube-system/" + component
+                                : "is missing");
+            }
+            for (var file : files.entrySet()) {
+                if (!file.getKey().equals(path) && declares(file.getValue(), component)) {
+                    throw new OperatorException(
+                            Failure.REFUSED,
+                            ErrorCode.MANIFEST_DUPLICATE,
+                            "%s on node %s is a second manifest for %s, so the kubelet would keep that pod running"
+                                    .formatted(
+                                            Text.printable(file.getKey()), host.name(), component),
+                            UNCHANGED,
+                            on(
+                                    host,
+                                    "mv --backup=numbered %s /etc/kubernetes/"
+                                            .formatted(ShellText.quoted(file.getKey()))));
+                }
+            }
+        }
+        try {
+            return EtcdManifest.parse(files.getOrDefault(path, ""));
+        } catch (IllegalArgumentException invalid) {
+            throw unusable(host, path, String.valueOf(invalid.getMessage()));
+        }
+    }
+
+    private static boolean declares(String text, String component) {
+        return StaticPod.parse(text).filter(pod -> pod.declares(component)).isPresent();
+    }
+
+    private static OperatorException unusable(HostSpec host, String path, String reason) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.MANIFEST_INVALID,
+                "cannot restore in place: %s on node %s %s".formatted(path, host.name(), reason),
+                UNCHANGED,
+                on(host, "ls -lA " + KubeadmNode.MANIFESTS));
+    }
+
+    /// Returns a command for the operator to run as root on a node.
+    public static String on(HostSpec host, String command) {
+        return "sudo %s  # on node %s".formatted(command, host.name());
+    }
+
+    /// Requires that the nodes are the members of the cluster: an omitted voter would keep its old
+    /// data, and any other node may belong to another cluster.
+    public void requireMembers(Cluster cluster, ClusterView view) throws IOException {
+        var members =
+                view.membership().isPresent()
+                        ? view.members().stream()
+                                .map(MemberView::member)
+                                .map(at -> new Member(at.name(), at.peerUrls(), at.learner()))
+                                .toList()
+                        : cluster.knownMembers().members().stream().map(Member::new).toList();
+        for (var member : members) {
+            if (!member.learner() && nodes.stream().noneMatch(member::runsOn)) {
+                throw incomplete(
+                        cluster,
+                        "no host in the spec runs member %s (%s)"
+                                .formatted(member.name(), String.join(", ", member.peerUrls())));
+            }
+        }
+        for (var node : nodes) {
+            if (members.stream().noneMatch(member -> member.runsOn(node))) {
+                throw incomplete(
+                        cluster,
+                        "etcd on node %s (%s) is not a known member of the cluster"
+                                .formatted(node.name(), node.etcd().peerUrl()));
+            }
+        }
+        if (nodes.stream().map(node -> node.etcd().member()).distinct().count() < nodes.size()) {
+            throw incomplete(cluster, "two hosts in the spec have the same etcd member name");
+        }
+    }
+
+    private record Member(String name, List<String> peerUrls, boolean learner) {
+        Member(KnownMembers.Member known) {
+            this(known.name(), known.peerUrls(), false);
+        }
+
+        boolean runsOn(Node node) {
+            return peerUrls.contains(node.etcd().peerUrl());
+        }
+    }
+
+    private static OperatorException incomplete(Cluster cluster, String reason) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.NODES_INCOMPLETE,
+                "cannot restore cluster \"%s\" in place: %s"
+                        .formatted(cluster.name(), Text.printable(reason)),
+                UNCHANGED,
+                "quorate cluster adopt %1$s --ssh USER@HOST,...  # adds hosts; while etcd is down, edit `hosts` in %2$s\nquorate dr runbook -c %1$s  # or restore by hand"
+                        .formatted(cluster.name(), cluster.state().specFile()));
+    }
+
+    public List<Placement> placements() {
+        return nodes.stream()
+                .map(node -> new Placement(node.name(), node.etcd().member()))
+                .toList();
+    }
+
+    /// Returns the lowest version, whose data every member can read.
+    public EtcdVersion version() {
+        return nodes.stream()
+                .map(node -> node.etcd().version())
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+
+    /// Returns the value of `--initial-cluster`.
+    public String initialCluster() {
+        return nodes.stream()
+                .map(node -> node.etcd().member() + "=" + node.etcd().peerUrl())
+                .collect(Collectors.joining(","));
+    }
+
+    /// Returns whether the data of an incarnation is still in place on any node.
+    public boolean uses(String incarnation, ClusterRecord record)
+            throws IOException, InterruptedException {
+        return incarnations(record).contains(incarnation);
+    }
+
+    /// Returns whether every node has the data of the record's incarnation.
+    public boolean installed(ClusterRecord record) throws IOException, InterruptedException {
+        return incarnations(record).stream().allMatch(record.incarnation()::equals);
+    }
+
+    private List<String> incarnations(ClusterRecord record)
+            throws IOException, InterruptedException {
+        var found = new ArrayList<String>();
+        for (var node : nodes) {
+            found.add(node.incarnation(record));
+        }
+        return found;
+    }
+}

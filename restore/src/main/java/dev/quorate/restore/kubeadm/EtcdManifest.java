@@ -1,0 +1,75 @@
+package dev.quorate.restore.kubeadm;
+
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// The settings of a member, from the manifest that kubeadm wrote.
+///
+/// @param peerUrl the value of `--initial-advertise-peer-urls`
+/// @param dataDir the data directory on the node
+public record EtcdManifest(
+        String text, String member, String peerUrl, String dataDir, EtcdVersion version) {
+    private static final Pattern TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
+    private static final Pattern CLUSTER =
+            Pattern.compile("(?m)^( *- +)[\"']?--initial-cluster=.*(\\R)");
+    private static final Pattern STATE =
+            Pattern.compile("(?m)^ *- +[\"']?--initial-cluster-state=.*\\R");
+
+    /// @throws IllegalArgumentException if the manifest cannot be used; the message completes "the
+    ///   manifest"
+    static EtcdManifest parse(String text) {
+        var pod = StaticPod.parse(text).orElseThrow(() -> unusable("does not declare a pod"));
+        for (var unsupported : List.of("config-file", "wal-dir", "force-new-cluster")) {
+            if (text.matches("(?s).*\\R *- +[\"']?--" + unsupported + "\\b.*")) {
+                throw unusable("has --" + unsupported);
+            }
+        }
+        var tag = TAG.matcher(pod.image());
+        var version =
+                tag.find() ? EtcdVersion.reported(tag.group(1)) : Optional.<EtcdVersion>empty();
+        var manifest =
+                new EtcdManifest(
+                        text,
+                        required(pod, "name"),
+                        required(pod, "initial-advertise-peer-urls"),
+                        pod.hostPath(required(pod, "data-dir"))
+                                .orElseThrow(() -> unusable("mounts no hostPath at --data-dir")),
+                        version.orElseThrow(
+                                () -> unusable("has no etcd version in its image tag")));
+        if (manifest.peerUrl().contains(",")) {
+            throw unusable("has more than one peer URL");
+        }
+        // The edit must not fail after the control plane has been stopped.
+        var _ = manifest.joining("member=https://192.0.2.1:2380");
+        return manifest;
+    }
+
+    /// Returns the text with which this member can never bootstrap a cluster of its own. All other
+    /// lines are unchanged.
+    ///
+    /// @param initialCluster every member, as `name=url,...`
+    public String joining(String initialCluster) {
+        var edited =
+                CLUSTER.matcher(STATE.matcher(text).replaceAll(""))
+                        .replaceAll(
+                                "$1--initial-cluster=%s$2$1--initial-cluster-state=existing$2"
+                                        .formatted(Matcher.quoteReplacement(initialCluster)));
+        return StaticPod.parse(edited)
+                .filter(pod -> pod.flag("initial-cluster").equals(Optional.of(initialCluster)))
+                .filter(pod -> pod.flag("initial-cluster-state").equals(Optional.of("existing")))
+                .map(_ -> edited)
+                .orElseThrow(() -> unusable("has no --initial-cluster on a line of its own"));
+    }
+
+    private static String required(StaticPod pod, String flag) {
+        return pod.flag(flag).orElseThrow(() -> unusable("has no --" + flag));
+    }
+
+    private static IllegalArgumentException unusable(String reason) {
+        return new IllegalArgumentException(reason);
+    }
+}

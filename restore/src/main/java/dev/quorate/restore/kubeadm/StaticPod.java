@@ -1,0 +1,78 @@
+package dev.quorate.restore.kubeadm;
+
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// A parsed static pod manifest.
+record StaticPod(Map<?, ?> fields) {
+    /// Returns empty unless the text declares a pod. Like the kubelet, reads only the first
+    /// document.
+    static Optional<StaticPod> parse(String text) {
+        try {
+            var settings = LoadSettings.builder().setAllowDuplicateKeys(true).build();
+            var documents = new Load(settings).loadAllFromString(text).iterator();
+            return documents.hasNext()
+                            && documents.next() instanceof Map<?, ?> fields
+                            && "Pod".equals(fields.get("kind"))
+                    ? Optional.of(new StaticPod(fields))
+                    : Optional.empty();
+        } catch (YamlEngineException _) {
+            return Optional.empty();
+        }
+    }
+
+    /// Returns whether this is the pod of a control plane component.
+    boolean declares(String component) {
+        var metadata = fields.get("metadata");
+        return component.equals(get(metadata, "name"))
+                && "kube-system".equals(get(metadata, "namespace"));
+    }
+
+    String image() {
+        return String.valueOf(get(container(), "image"));
+    }
+
+    /// Returns the value of the last `--name=value` in the container's command.
+    Optional<String> flag(String name) {
+        var prefix = "--" + name + "=";
+        return list(container(), "command").stream()
+                .map(String::valueOf)
+                .filter(word -> word.startsWith(prefix))
+                .reduce((_, last) -> last)
+                .map(word -> word.substring(prefix.length()));
+    }
+
+    /// Returns the directory on the node that is mounted at exactly this path.
+    Optional<String> hostPath(String mountPath) {
+        return list(container(), "volumeMounts").stream()
+                .filter(mount ->
+                        mountPath.equals(get(mount, "mountPath")) && get(mount, "subPath") == null)
+                .flatMap(mount ->
+                        list(fields.get("spec"), "volumes").stream()
+                                .filter(volume ->
+                                        String.valueOf(get(mount, "name"))
+                                                .equals(get(volume, "name"))))
+                .map(volume -> String.valueOf(get(get(volume, "hostPath"), "path")))
+                .filter(path -> path.matches("/.+"))
+                .findFirst();
+    }
+
+    private @Nullable Object container() {
+        var containers = list(fields.get("spec"), "containers");
+        return containers.isEmpty() ? null : containers.getFirst();
+    }
+
+    private static @Nullable Object get(@Nullable Object mapping, String key) {
+        return mapping instanceof Map<?, ?> map ? map.get(key) : null;
+    }
+
+    private static List<?> list(@Nullable Object mapping, String key) {
+        return get(mapping, key) instanceof List<?> list ? list : List.of();
+    }
+}
