@@ -324,8 +324,13 @@ class KubeadmRestoreIT {
 
     /// Creates a ConfigMap and returns its revision. A write times out during a leader election.
     private long create(String name) {
-        var command = "export KUBECONFIG=/etc/kubernetes/admin.conf; kubectl create configmap %1$s >&2; kubectl get configmap %1$s -o jsonpath={.metadata.resourceVersion}".formatted(name);
-        return Long.parseLong(await("ConfigMap " + name, () -> first.run(command), run -> run.exitCode() == 0).out().strip());
+        var command =
+                "export KUBECONFIG=/etc/kubernetes/admin.conf; kubectl create configmap %1$s >&2; kubectl get configmap %1$s -o jsonpath={.metadata.resourceVersion}"
+                        .formatted(name);
+        return Long.parseLong(
+                await("ConfigMap " + name, () -> first.run(command), run -> run.exitCode() == 0)
+                        .out()
+                        .strip());
     }
 
     /// Does not wait, because a restore ends only when every API server is ready.
