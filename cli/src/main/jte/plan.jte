@@ -1,6 +1,12 @@
 @import dev.quorate.Text
 @param dev.quorate.app.activity.RecoveryPlan plan
 @param java.time.Instant now
+<%-- A Kubernetes incident says more than the keys that it deleted, so it comes first. --%>
+!{var kube = plan.commands().stream().filter(each -> each.command().startsWith("quorate kube restore")).toList();}
+@for(var command : kube)
+  <p><strong>${Text.printable(command.description())}:</strong></p>
+  @template.command(command.command())
+@endfor
 @for(var burst : plan.deletions())
   <p>
     <strong>${Text.number(burst.keys())} ${burst.keys() == 1 ? "key" : "keys"} deleted</strong> under <code>${burst.prefix().isEmpty() ? "any prefix" : Text.printable(burst.prefix())}</code>
@@ -18,7 +24,7 @@
 @for(var note : plan.notes())
   <p class="notice warn">${Text.printable(note)}</p>
 @endfor
-@for(var command : plan.commands())
+@for(var command : plan.commands().stream().filter(each -> !kube.contains(each)).toList())
   <p>${Text.printable(command.description())}:</p>
   @template.command(command.command())
 @endfor

@@ -1,6 +1,7 @@
 package dev.quorate.cli;
 
 import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.HistoryRangeOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.KeyOptions;
@@ -81,6 +82,8 @@ final class HelpLayout {
                     OverrideOptions.class,
                     "Safety overrides",
                     ChangeOptions.class,
+                    "Confirmation",
+                    ConfirmOptions.class,
                     "Confirmation");
 
     /// Groups for the commands that have many subcommands.

@@ -88,6 +88,23 @@ class KubeRestoreIT {
         assertThat(incident("namespace shop").path("restore").asString())
                 .isEqualTo("quorate kube restore -c prod --namespace shop");
 
+        var found =
+                quorate.succeed(
+                                "backup",
+                                "find",
+                                "-c",
+                                "prod",
+                                "--deleted",
+                                "/registry/secrets/shop/")
+                        .err();
+        assertThat(found).doesNotContain("restore keys");
+        assertThat(
+                        quorate.succeed(
+                                        found.replaceFirst("(?s).*next:  quorate (.*?)  #.*", "$1")
+                                                .split(" "))
+                                .out())
+                .contains("namespace shop");
+
         restore("-n", "shop").expect(7);
         var withoutKey =
                 quorate.run(
@@ -106,6 +123,8 @@ class KubeRestoreIT {
         var rerun = restore("-n", "shop", "--yes").expect(0);
         assertThat(rerun.out()).contains("Created 1 object; 8 already existed");
         assertThat(rerun.toString()).doesNotContain(PASSWORD);
+        assertThat(quorate.succeed("cluster", "history", "prod").out())
+                .contains("kube restore -c prod --namespace shop");
 
         awaitGarbageCollector("shop");
         await("new Pods", () -> get("shop", "pods").path("items").size(), pods -> pods == 2);
@@ -154,6 +173,7 @@ class KubeRestoreIT {
                                         .description()
                                         .contains("namespace spike (502 objects)"));
 
+        assertThat(plan.commands().getLast().command()).endsWith("--local 1");
         assertThat(plan.commands()).noneMatch(each -> each.command().contains("restore keys"));
         assertThat(run(plan.commands().getFirst().command()).expect(0).out())
                 .contains("Created 502 objects");
@@ -181,14 +201,7 @@ class KubeRestoreIT {
                         + "{apiVersion: batch/v1, kind: Job, metadata: {name: import}, spec:"
                         + " {template: {spec: {restartPolicy: Never, containers: [{name: main,"
                         + " image: localhost/none}]}}}}\n");
-        plane.kubectl(
-                "patch",
-                "-n",
-                "data",
-                "pod/done",
-                "--subresource=status",
-                "-p",
-                "{\"status\": {\"phase\": \"Succeeded\"}}");
+        setStatus("data", "pod/done", "{\"phase\": \"Succeeded\"}");
         plane.kubectl(
                 "wait",
                 "-n",
@@ -228,7 +241,7 @@ class KubeRestoreIT {
 
         restore("-n", "stuck", "--yes").expectRefusal(6, "still terminating");
         incident("namespace stuck (terminating)");
-        long terminating = prod.assertArchivesWrites();
+        long terminating = prod.put("/marker", "");
 
         plane.kubectl(
                 "patch",
@@ -253,7 +266,7 @@ class KubeRestoreIT {
     void restoresOneObjectAndReportsRejections() throws Exception {
         var service =
                 "{apiVersion: v1, kind: Service, metadata: {name: %s}, spec: {type: NodePort,"
-                        + " ports: [{port: 80, nodePort: 30007}]}}\n";
+                        + " clusterIP: 10.96.0.77, ports: [{port: 80, nodePort: 30007}]}}\n";
         create(
                 "single",
                 service.formatted("old")
@@ -269,12 +282,22 @@ class KubeRestoreIT {
         assertThat(restore("service/old", "-n", "single", "--yes").expect(3).err())
                 .contains("no reference to its owner Service/old");
         delete("-n", "single", "quota/none");
+        plane.kubectl(
+                "patch",
+                "-n",
+                "single",
+                "configmap/owned",
+                "--type=merge",
+                "-p",
+                "{\"metadata\": {\"ownerReferences\": [{\"apiVersion\": \"v1\", \"kind\": \"Service\", \"name\": \"new\", \"uid\": %s}]}}"
+                        .formatted(get("single", "service/new").at("/metadata/uid")));
         assertThat(restore("service/old", "-n", "single", "--yes").expect(0).err())
-                .contains("gets new node ports");
+                .contains("gets a new cluster IP", "gets new node ports");
 
         var owned = get("single", "configmap/owned");
         assertThat(owned.at("/metadata/ownerReferences/0/uid"))
                 .isEqualTo(get("single", "service/old").at("/metadata/uid"));
+        assertThat(owned.at("/metadata/ownerReferences/1/name").asString()).isEqualTo("new");
         assertThat(owned.toString()).doesNotContain("owners-pending");
         assertThat(plane.kubectl("get", "-n", "single", "configmaps")).doesNotContain("other");
         restore("service/none", "-n", "single").expectRefusal(8, "no deletion of service/none");
@@ -287,14 +310,16 @@ class KubeRestoreIT {
         plane.kubectl("wait", "crd/gadgets.example.com", "--for=condition=Established");
         create(
                 "lab",
-                "{apiVersion: example.com/v1, kind: Gadget, metadata: {name: a}, spec: {size:"
-                        + " 3}}\n");
+"""
+{apiVersion: example.com/v1, kind: Gadget, metadata: {name: a}, spec: {size: 3}}
+{apiVersion: example.com/v1, kind: Gadget, metadata: {name: b}}
+""");
         delete("crd/gadgets.example.com");
 
-        run(incident("customresourcedefinitions.apiextensions.k8s.io/gadgets.example.com")
-                        .path("restore")
-                        .asString())
-                .expect(0);
+        var incident =
+                incident("customresourcedefinitions.apiextensions.k8s.io/gadgets.example.com");
+        assertThat(incident.path("objects")).hasSize(3);
+        run(incident.path("restore").asString()).expect(0);
 
         assertThat(get("lab", "gadget/a").at("/spec/size").asInt()).isEqualTo(3);
     }
@@ -326,6 +351,13 @@ class KubeRestoreIT {
                         .expectRefusal(6, "bypasses the API server");
         run(refused.err().substring(refused.err().indexOf("quorate kube restore")).strip())
                 .expect(0);
+        long tenant = prod.put("/tenant/secrets/raw/a", "k8s:enc:aescbc:v1:key1:");
+        awaitArchive();
+        quorate.run(
+                        ("restore keys -c prod --into prod --yes --prefix /tenant/ --to-revision "
+                                        + tenant)
+                                .split(" "))
+                .expectRefusal(6, "bypasses the API server", "quorate restore plan -c prod");
         quorate.succeed(
                 (command.formatted("b") + " --override kubernetes-keys --reason test").split(" "));
 
@@ -367,6 +399,12 @@ class KubeRestoreIT {
     void logsInWithACredentialPlugin() throws Exception {
         create("login", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
         var token = plane.kubectl("create", "token", "default", "-n", "login").strip();
+        plane.kubectl(
+                "create",
+                "clusterrolebinding",
+                "login",
+                "--clusterrole=cluster-admin",
+                "--serviceaccount=login:default");
         delete("-n", "login", "configmap/a");
         var user =
                 "users: [{name: admin, user: {exec: {apiVersion: client.authentication.k8s.io/v1,"
@@ -393,6 +431,280 @@ class KubeRestoreIT {
                 Files.readString(plane.kubeconfig())
                         .replaceFirst("users:.*", user.formatted(token)));
         assertThat(quorate.succeed(command).out()).contains("Created 1 object");
+    }
+
+    @Test
+    @Tag("full")
+    void reportsForbiddenObjectsAndContinues() throws Exception {
+        create(
+                "denied",
+"""
+{apiVersion: v1, kind: Secret, metadata: {name: a}}
+{apiVersion: v1, kind: ConfigMap, metadata: {name: b}}
+{apiVersion: v1, kind: Service, metadata: {name: c}, spec: {ports: [{port: 80}]}}
+""");
+        plane.apply(
+                documents(
+                        "denied",
+"""
+{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: some}, rules: [{apiGroups: [""], resources: [namespaces, serviceaccounts, configmaps], verbs: [get]}, {apiGroups: [""], resources: [services], verbs: [get, create]}]}
+{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: some}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: some}, subjects: [{kind: ServiceAccount, name: default}]}
+"""));
+        var token = plane.kubectl("create", "token", "default", "-n", "denied").strip();
+        var file =
+                Files.writeString(
+                        directory.resolve("denied.conf"),
+                        Files.readString(plane.kubeconfig())
+                                .replaceFirst(
+                                        "users:.*",
+                                        "users: [{name: admin, user: {token: %s}}]"
+                                                .formatted(token)));
+        var before = Long.toString(prod.put("/marker", ""));
+        delete("-n", "denied", "secret/a", "configmap/b", "service/c");
+
+        var restored =
+                quorate.run(
+                                command(
+                                        file,
+                                        "-n",
+                                        "denied",
+                                        "--to-revision",
+                                        before,
+                                        "--confirm",
+                                        "test"))
+                        .expect(3);
+
+        assertThat(restored.out())
+                .contains(
+                        "Created 1 object",
+                        "Cannot restore secrets/a: cannot check whether it exists: secrets \"a\" is"
+                                + " forbidden",
+                        "Cannot restore configmaps/b: configmaps is forbidden");
+        assertThat(get("denied", "service/c").at("/metadata/name").asString()).isEqualTo("c");
+    }
+
+    @Test
+    @Tag("full")
+    void finishesAfterItWasKilled() throws Exception {
+        create("killed", "{apiVersion: example.com/v1, kind: Widget, metadata: {name: gear}}\n");
+        var owned =
+                "{apiVersion: v1, kind: ConfigMap, metadata: {name: c%d, ownerReferences:"
+                        + " [{apiVersion: example.com/v1, kind: Widget, name: gear, uid: %s}]}}\n";
+        var uid = get("killed", "widget/gear").at("/metadata/uid");
+        plane.apply(
+                documents(
+                        "killed",
+                        IntStream.range(0, 200)
+                                .mapToObj(i -> owned.formatted(i, uid))
+                                .collect(Collectors.joining())));
+        delete("namespace", "killed");
+        var first = quorate.start(command(plane.kubeconfig(), "-n", "killed", "--yes"));
+        assertThat(
+                        first.awaitCondition(() ->
+                                !plane.etcd()
+                                        .etcdctl(
+                                                "get",
+                                                "/registry/configmaps/killed/c0",
+                                                "--keys-only")
+                                        .isBlank()))
+                .isTrue();
+        first.kill();
+        assertThat(get("killed", "configmaps").toString()).contains("owners-pending");
+
+        restore("-n", "killed", "--yes").expect(0);
+
+        var restored = get("killed", "configmaps");
+        var owner = get("killed", "widget/gear").at("/metadata/uid");
+        assertThat(restored.findValues("uid")).filteredOn(owner::equals).hasSize(200);
+        assertThat(restored.toString()).doesNotContain("owners-pending");
+        assertThat(quorate.succeed("cluster", "history", "prod", "-o", "json").out())
+                .contains("superseded by: kube restore -c prod --namespace killed");
+    }
+
+    @Test
+    @Tag("full")
+    void restoresObjectsThatKubernetesCompletes() throws Exception {
+        create(
+                "special",
+"""
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}, imagePullSecrets: [{name: registry}]}
+{apiVersion: v1, kind: Secret, metadata: {name: token, annotations: {kubernetes.io/service-account.name: default}}, type: kubernetes.io/service-account-token}
+{apiVersion: v1, kind: Service, metadata: {name: headless}, spec: {clusterIP: None, selector: {app: db}}}
+{apiVersion: example.com/v1, kind: Widget, metadata: {name: run}, status: {completionTime: "2026-01-02T03:04:05Z"}}
+{apiVersion: batch/v1, kind: Job, metadata: {name: done}, spec: {completions: 0, template: {spec: {restartPolicy: Never, containers: [{name: main, image: localhost/none}]}}}}
+""");
+        plane.kubectl(
+                "wait", "-n", "special", "job/done", "--for=condition=Complete", "--timeout=2m");
+        var oldToken = awaitToken();
+        delete("namespace", "special");
+        create("special", "{apiVersion: v1, kind: ConfigMap, metadata: {name: new}}\n");
+
+        restore("-n", "special", "--dry-run").expect(0);
+        assertThat(restore("-n", "special", "--yes").expect(0).err())
+                .containsPattern("jobs/done +finished")
+                .containsPattern("widgets.example.com/run +finished");
+
+        assertThat(awaitToken()).isNotEqualTo(oldToken);
+        assertThat(get("special", "service/headless").at("/spec/clusterIP").asString())
+                .isEqualTo("None");
+        assertThat(
+                        get("special", "serviceaccount/default")
+                                .at("/imagePullSecrets/0/name")
+                                .asString())
+                .isEqualTo("registry");
+        assertThat(restore("-n", "special", "--yes").expect(0).out()).contains("Created 0 objects");
+    }
+
+    private static String awaitToken() {
+        return await(
+                "the token",
+                () -> get("special", "secret/token").at("/data/token").asString(""),
+                token -> !token.isEmpty());
+    }
+
+    @Test
+    @Tag("full")
+    void reportsClaimsAndSecretsThatWereReplaced() throws Exception {
+        var secret =
+                "{apiVersion: v1, kind: Secret, metadata: {name: %s}, stringData: {password:"
+                        + " %s}}\n";
+        var set =
+                "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector:"
+                    + " {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: "
+                        + POD
+                        + "}, volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes:"
+                        + " [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}\n";
+        create(
+                "replaced",
+                "{apiVersion: v1, kind: PersistentVolume, metadata: {name: old}, spec: {capacity:"
+                        + " {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /none},"
+                        + " claimRef: {namespace: replaced, name: data-db-0}}}\n"
+                        + set
+                        + secret.formatted("same", "a")
+                        + secret.formatted("other", "a"));
+        awaitBinding();
+        delete("namespace", "replaced");
+        create("replaced", set + secret.formatted("same", "a") + secret.formatted("other", "b"));
+        plane.kubectl("wait", "-n", "replaced", "pvc/data-db-0", "--for=create");
+
+        assertThat(restore("-n", "replaced", "--yes").expect(3).out())
+                .contains(
+                        "2 failed",
+                        "secrets/other: a new Secret",
+                        "data-db-0: a new claim",
+                        "old volume old");
+
+        plane.kubectl("delete", "-n", "replaced", "statefulset/db", "--cascade=foreground");
+        plane.kubectl("delete", "-n", "replaced", "pvc/data-db-0", "secret/other");
+        restore("-n", "replaced", "--yes").expect(0);
+        awaitBinding();
+    }
+
+    private static void awaitBinding() throws Exception {
+        plane.kubectl("wait", "-n", "replaced", "pvc/data-db-0", "--for=create");
+        plane.kubectl(
+                "wait",
+                "-n",
+                "replaced",
+                "pvc/data-db-0",
+                "--for=jsonpath={.status.phase}=Bound",
+                "--timeout=2m");
+    }
+
+    @Test
+    @Tag("full")
+    void includesEndpointsAndReportsUnreadableObjectsThatMayBeOwned() throws Exception {
+        create(
+                "external",
+"""
+{apiVersion: v1, kind: Service, metadata: {name: db}, spec: {ports: [{port: 80}]}}
+{apiVersion: v1, kind: Endpoints, metadata: {name: db}, subsets: [{addresses: [{ip: 192.0.2.1}], ports: [{port: 80}]}]}
+{apiVersion: v1, kind: Secret, metadata: {name: owned}}
+{apiVersion: v1, kind: Secret, metadata: {name: intact}}
+""");
+        own("external", "secret/owned", "service/db");
+        delete("-n", "external", "service/db", "--cascade=foreground");
+
+        var restored =
+                quorate.run(
+                                ("kube restore -c prod service/db -n external --yes --kubeconfig "
+                                                + plane.kubeconfig())
+                                        .split(" "))
+                        .expect(3);
+
+        assertThat(restored.out())
+                .contains("Created 2 objects", "1 failed", "secrets/owned: cannot check its owner");
+        assertThat(plane.kubectl("get", "-n", "external", "endpoints/db")).contains("192.0.2.1");
+    }
+
+    @Test
+    @Tag("full")
+    void restoresANamespaceAndANamedObjectThatHaveAController() throws Exception {
+        plane.kubectl("create", "clusterrole", "tenant", "--verb=get", "--resource=pods");
+        create("tenant", "{apiVersion: v1, kind: ServiceAccount, metadata: {name: robot}}\n");
+        own("tenant", "namespace/tenant", "clusterrole/tenant");
+        own("tenant", "serviceaccount/robot", "clusterrole/tenant");
+        delete("namespace", "tenant");
+
+        assertThat(run(incident("namespace tenant").path("restore").asString()).expect(0).err())
+                .containsPattern("robot +managed by a controller");
+        assertThat(restore("serviceaccount/robot", "-n", "tenant", "--yes").expect(0).out())
+                .contains("Created 1 object");
+    }
+
+    @Test
+    @Tag("full")
+    void leavesOutChurnButListsABarePod() throws Exception {
+        create(
+                "churn",
+"""
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}, spec: %s}}}
+{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: leader}}
+{apiVersion: v1, kind: Secret, metadata: {name: sh.helm.release.v1.web.v1}}
+"""
+                        .formatted(POD));
+        create(
+                "bare",
+                "{apiVersion: v1, kind: Pod, metadata: {name: a, finalizers: [example.com/hold]},"
+                        + " spec: "
+                        + POD
+                        + "}\n");
+        await("the Pod", () -> get("churn", "pods").path("items").size(), pods -> pods == 1);
+        plane.kubectl("delete", "-n", "churn", "pods,leases,secrets", "--all");
+        plane.kubectl("delete", "-n", "bare", "pod/a", "--wait=false");
+        // The kubelet does this after it has stopped the containers.
+        setStatus("bare", "pod/a", "{\"phase\": \"Failed\"}");
+        plane.kubectl(
+                "patch",
+                "-n",
+                "bare",
+                "pod/a",
+                "--type=merge",
+                "-p",
+                "{\"metadata\": {\"finalizers\": null}}");
+        awaitArchive();
+
+        assertThat(quorate.succeed("kube", "deleted", "-c", "prod").out())
+                .contains("pods/a in namespace bare")
+                .doesNotContain("churn");
+    }
+
+    @Test
+    @Tag("full")
+    void printsADeletedJobSoThatKubectlCreatesIt() throws Exception {
+        create(
+                "batch",
+                "{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: {template: {spec:"
+                        + " {restartPolicy: Never, containers: [{name: main, image:"
+                        + " localhost/none}]}}}}\n");
+        delete("-n", "batch", "job/a");
+
+        var job =
+                quorate.succeed(
+                        "kube get job/a -c prod -n batch --before-delete /registry/jobs/batch/a"
+                                .split(" "));
+
+        assertThat(plane.apply(job.out())).contains("job.batch/a created");
     }
 
     private static String definition(String kind) {
@@ -431,7 +743,7 @@ class KubeRestoreIT {
         var owner = get(namespace, ownerName);
         var patch =
                 "{\"metadata\": {\"ownerReferences\": [{\"apiVersion\": %s, \"kind\": %s, \"name\":"
-                        + " %s, \"uid\": %s, \"blockOwnerDeletion\": true}]}}";
+                    + " %s, \"uid\": %s, \"controller\": true, \"blockOwnerDeletion\": true}]}}";
         plane.kubectl(
                 "patch",
                 "-n",
@@ -450,6 +762,10 @@ class KubeRestoreIT {
     private static void delete(String... arguments) throws Exception {
         plane.kubectl(
                 Stream.concat(Stream.of("delete"), Stream.of(arguments)).toArray(String[]::new));
+        awaitArchive();
+    }
+
+    private static void awaitArchive() throws Exception {
         long revision = prod.put("/marker", "");
         await(
                 "the archive",
@@ -491,14 +807,7 @@ class KubeRestoreIT {
                                 "deployments,services,configmaps,secrets,serviceaccounts,roles,rolebindings,widgets")
                         .path("items");
         for (var field :
-                List.of(
-                        "uid",
-                        "resourceVersion",
-                        "creationTimestamp",
-                        "generation",
-                        "status",
-                        "clusterIP",
-                        "clusterIPs")) {
+                List.of("uid", "resourceVersion", "creationTimestamp", "generation", "status")) {
             while (items.findParent(field) instanceof ObjectNode parent) {
                 parent.remove(field);
             }
@@ -516,6 +825,10 @@ class KubeRestoreIT {
     }
 
     private static CommandRun restore(String... arguments) {
+        return quorate.run(command(plane.kubeconfig(), arguments));
+    }
+
+    private static String[] command(Path kubeconfig, String... arguments) {
         var options =
                 Stream.of(
                         "kube",
@@ -523,10 +836,22 @@ class KubeRestoreIT {
                         "-c",
                         "prod",
                         "--kubeconfig",
-                        plane.kubeconfig().toString(),
+                        kubeconfig.toString(),
                         "--encryption-config",
                         plane.encryptionConfig().toString());
-        return quorate.run(Stream.concat(options, Stream.of(arguments)).toArray(String[]::new));
+        return Stream.concat(options, Stream.of(arguments)).toArray(String[]::new);
+    }
+
+    private static void setStatus(String namespace, String object, String status) throws Exception {
+        plane.kubectl(
+                "patch",
+                "-n",
+                namespace,
+                object,
+                "--subresource=status",
+                "--type=merge",
+                "-p",
+                "{\"status\": " + status + "}");
     }
 
     /// Runs a command that Quorate suggested.

@@ -140,6 +140,13 @@ public final class ControlPlane implements AutoCloseable {
                   providers:
                   - secretbox: {keys: [{name: key1, secret: ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA=}]}
                 """);
+        // The administrator's certificate has no group, so RBAC alone would deny everything.
+        var policy =
+                Files.writeString(
+                        directory.resolve("policy.jsonl"),
+"""
+{"apiVersion": "abac.authorization.kubernetes.io/v1beta1", "kind": "Policy", "spec": {"user": "admin", "namespace": "*", "resource": "*", "apiGroup": "*", "nonResourcePath": "*"}}
+""");
         run(
                 "kube-apiserver",
                 List.of(
@@ -155,6 +162,8 @@ public final class ControlPlane implements AutoCloseable {
                         "--service-account-key-file=" + signer.certFile(),
                         "--service-account-signing-key-file=" + signer.keyFile(),
                         "--service-cluster-ip-range=10.96.0.0/16",
+                        "--authorization-mode=ABAC,RBAC",
+                        "--authorization-policy-file=" + policy,
                         "--encryption-provider-config=" + encryptionConfig()));
         awaitSuccess("get", "--raw", "/readyz");
         run(

@@ -11,9 +11,6 @@ import java.util.List;
 /// @param unknownFields the protobuf fields that are missing from `json` because the schema lacks
 ///   them, such as `spec.template.spec.#43`
 public record StoredObject(ObjectNode json, List<String> unknownFields) {
-    public String apiVersion() {
-        return json.path("apiVersion").asString("");
-    }
 
     public String kind() {
         return json.path("kind").asString("");

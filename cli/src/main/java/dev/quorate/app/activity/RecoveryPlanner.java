@@ -163,6 +163,11 @@ final class RecoveryPlanner {
                                                                 "object")),
                                         incident.restore()))
                         .toList());
+        if (incidents.stream()
+                .flatMap(each -> each.objects().stream())
+                .anyMatch(key -> key.resource().equals("secrets"))) {
+            notes.add("If Kubernetes encrypts Secrets at rest, add --encryption-config FILE.");
+        }
         if (incidents.isEmpty() || incidents.size() > BURSTS_MAX) {
             commands.add(
                     new Command(

@@ -111,7 +111,7 @@ public record KubeDeletionService(BackupScope scope) {
                         .distinct()
                         .sorted()
                         .collect(Collectors.joining(", "));
-        return objects.size() == 1
+        return incident.selection().names(objects.getFirst())
                 ? objects.getFirst().text()
                 : resources + " in namespace " + incident.selection().name();
     }

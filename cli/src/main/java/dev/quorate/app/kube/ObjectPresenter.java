@@ -1,6 +1,7 @@
 package dev.quorate.app.kube;
 
 import dev.quorate.backup.kubernetes.StoredObject;
+import dev.quorate.restore.kubernetes.ObjectRules;
 
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +24,6 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
     private static final String LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
     private static final List<String> BOOKKEEPING =
             List.of("managedFields", "generation", "resourceVersion", "selfLink");
-    private static final List<String> LIFECYCLE =
-            List.of("uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds");
 
     /// A field that differs between two versions of an object.
     ///
@@ -36,12 +35,10 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
     /// Returns the object in a form that `kubectl apply` accepts, unless all fields are requested.
     ObjectNode manifest(StoredObject object, long modRevision) {
         var json = masked(trimmed(object));
-        if (json.path("metadata") instanceof ObjectNode metadata) {
-            if (allFields) {
-                metadata.put("resourceVersion", Long.toString(modRevision));
-            } else {
-                metadata.remove(LIFECYCLE);
-            }
+        if (!allFields) {
+            ObjectRules.removeAssigned(json);
+        } else if (json.path("metadata") instanceof ObjectNode metadata) {
+            metadata.put("resourceVersion", Long.toString(modRevision));
         }
         return json;
     }

@@ -2,6 +2,7 @@ package dev.quorate.app.restore;
 
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
+import dev.quorate.app.UnlockedOperation;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.ShellText;
@@ -29,8 +30,6 @@ public record KeyRestoreJournal(
         OnConflict policy,
         List<String> accessArguments,
         InstantSource clock) {
-    /// A key restore takes no lock, so it has no lock epoch.
-    private static final long NO_EPOCH = 0;
 
     /// Performs the writes.
     public interface Work {
@@ -40,50 +39,37 @@ public record KeyRestoreJournal(
     /// Journals the intent, performs the writes, and journals the outcome.
     public Outcome record(Cluster cluster, KeyDiff diff, Caller caller, Work work)
             throws IOException, InterruptedException, EtcdException {
-        var journal =
-                cluster.state()
-                        .journal()
-                        .beginUnplanned(
-                                "keys",
-                                caller.user(),
-                                command(cluster.name()),
-                                NO_EPOCH,
-                                clock.instant());
-        journal.unplanned(
-                Type.INTENT,
-                "write %s".formatted(Text.count(diff.writes(policy), "key")),
-                "from revision %d of lineage %s".formatted(revision, lineage),
-                clock.instant());
-        try {
-            var outcome = work.write();
-            journal.unplanned(
-                    Type.DONE,
-                    "write %s".formatted(Text.count(outcome.written(), "key")),
-                    "%d unchanged, %d skipped, %d changed by another client"
-                            .formatted(outcome.same(), outcome.skipped(), outcome.changed()),
-                    clock.instant());
-            journal.close("done", clock.instant());
-            return outcome;
-        } catch (InterruptedException interrupted) {
-            journal.close("interrupted", clock.instant());
-            throw interrupted;
-        } catch (IOException | EtcdException | RuntimeException failed) {
-            journal.close("failed: " + failed.getMessage(), clock.instant());
-            throw failed;
-        }
+        return operation(cluster)
+                .run(
+                        "keys",
+                        caller,
+                        journal -> {
+                            journal.unplanned(
+                                    Type.INTENT,
+                                    "write %s".formatted(Text.count(diff.writes(policy), "key")),
+                                    "from revision %d of lineage %s".formatted(revision, lineage),
+                                    clock.instant());
+                            var outcome = work.write();
+                            journal.unplanned(
+                                    Type.DONE,
+                                    "write %s".formatted(Text.count(outcome.written(), "key")),
+                                    "%d unchanged, %d skipped, %d changed by another client"
+                                            .formatted(
+                                                    outcome.same(),
+                                                    outcome.skipped(),
+                                                    outcome.changed()),
+                                    clock.instant());
+                            return outcome;
+                        });
     }
 
     /// Closes the entries of killed runs of the same restore, whatever their conflict policy.
     public void closeKilled(Cluster cluster) throws IOException {
-        var records = cluster.state().journal();
-        for (var earlier : records.operations()) {
-            if (!earlier.closed()
-                    && earlier.command().startsWith(commandPrefix(cluster.name()))
-                    && cluster.state().writable()) {
-                records.resume(earlier, NO_EPOCH)
-                        .close("superseded by: " + command(cluster.name()), clock.instant());
-            }
-        }
+        operation(cluster).closeKilled(commandPrefix(cluster.name()));
+    }
+
+    private UnlockedOperation operation(Cluster cluster) {
+        return new UnlockedOperation(cluster, command(cluster.name()), clock);
     }
 
     /// Returns a command that resumes the restore. It names the revision, because `now-1h` would

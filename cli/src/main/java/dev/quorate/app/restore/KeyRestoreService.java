@@ -221,17 +221,22 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
             throws IOException, InterruptedException {
         selection.forEach(key -> {
             if (BackupKey.isKubernetesObject(key.key(), key.value())) {
-                var object = ObjectKey.parse(key.key()).orElseThrow();
-                var single =
-                        selection.keys().scope() instanceof KeyScope.Key
-                                || object.namespace().isEmpty();
-                var objects =
-                        single
-                                ? new ObjectSelection(
-                                        object.qualifiedResource(),
-                                        object.namespace(),
-                                        object.name())
-                                : ObjectSelection.ofNamespace(object.namespace());
+                var command =
+                        ObjectKey.parse(key.key())
+                                .map(object ->
+                                        selection.keys().scope() instanceof KeyScope.Key
+                                                        || object.namespace().isEmpty()
+                                                ? new ObjectSelection(
+                                                        object.qualifiedResource(),
+                                                        object.namespace(),
+                                                        object.name())
+                                                : ObjectSelection.ofNamespace(object.namespace()))
+                                .map(objects ->
+                                        "kube restore -c %s%s"
+                                                .formatted(scope.name(), objects.arguments()))
+                                // The kube commands do not know this key, so only the whole cluster
+                                // is safe.
+                                .orElse("restore plan -c " + scope.name());
                 throw new OperatorException(
                         Failure.REFUSED,
                         ErrorCode.KUBE_RAW_KEYS,
@@ -239,10 +244,9 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
                                 .formatted(KeyText.of(key.key())),
                         "Nothing was changed. To write the keys anyway, add --override"
                                 + " kubernetes-keys and --reason.",
-                        "quorate kube restore -c %s%s --to-revision %s@%d%s"
+                        "quorate %s --to-revision %s@%d%s"
                                 .formatted(
-                                        scope.name(),
-                                        objects.arguments(),
+                                        command,
                                         selection.point().lineage(),
                                         selection.point().revision(),
                                         ShellText.arguments(accessArguments)));

@@ -3,12 +3,17 @@ package dev.quorate.app.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.UnlockedOperation;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.manager.state.JournalEntry.Type;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.kubernetes.Kubeconfig;
 import dev.quorate.restore.kubernetes.ObjectDeletionSearch;
@@ -39,12 +44,19 @@ public record KubeRestoreService(
         public long count(Action action) {
             return items.stream().filter(item -> item.action() == action).count();
         }
+
+        /// Summarizes the objects that were not created.
+        public String others() {
+            return "%d already existed, %d skipped, %d failed"
+                    .formatted(count(Action.EXISTS), count(Action.SKIPPED), count(Action.FAILED));
+        }
     }
 
     /// A restore that has not changed anything yet. Closing it closes the connection.
     ///
     /// @param mismatch why the server may belong to another cluster
     public record Plan(
+            ObjectSelection selection,
             Kubeconfig config,
             KubeClient api,
             RestorePoint point,
@@ -88,7 +100,7 @@ public record KubeRestoreService(
                 if (contents.entries().isEmpty()) {
                     throw notFound(
                             Failure.NOT_FOUND,
-                            ErrorCode.KUBE_OBJECT_NOT_FOUND,
+                            ErrorCode.NO_SUCH_OBJECT,
                             "%s does not exist at revision %d"
                                     .formatted(selection.text(), keys.point().revision()));
                 }
@@ -103,11 +115,12 @@ public record KubeRestoreService(
                                         liveUid.isEmpty()
                                                 || !liveUid.equals(contents.clusterUid()));
                 return new Plan(
+                        selection,
                         config,
                         api,
                         keys.point(),
                         mismatch,
-                        ObjectRestorer.plan(api, contents.entries()));
+                        ObjectRestorer.plan(api, selection, contents));
             }
         } catch (Throwable failed) {
             api.close();
@@ -121,7 +134,54 @@ public record KubeRestoreService(
         return plan.result();
     }
 
-    public Result apply(Plan plan, ProgressListener progress)
+    /// Creates the objects, and records that in the history of the cluster that was backed up.
+    ///
+    /// @param options the options needed to repeat the command
+    public Result apply(Plan plan, List<String> options, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (!scope.clusterExists() || !scope.cluster().orElseThrow().state().writable()) {
+            return create(plan, progress);
+        }
+        var operation = operation(plan, options);
+        return operation.run(
+                "objects",
+                caller,
+                journal -> {
+                    journal.unplanned(
+                            Type.INTENT,
+                            "create " + Text.count(plan.result().count(Action.CREATE), "object"),
+                            "at " + plan.config().server(),
+                            app.clock().instant());
+                    var result = create(plan, progress);
+                    journal.unplanned(
+                            Type.DONE,
+                            "create " + Text.count(result.count(Action.CREATED), "object"),
+                            result.others(),
+                            app.clock().instant());
+                    return result;
+                });
+    }
+
+    /// Closes the history entries of killed runs of the same restore.
+    public void closeKilled(Plan plan, List<String> options) throws IOException {
+        if (scope.clusterExists()) {
+            operation(plan, options).closeKilled(operation(plan, List.of()).command() + " ");
+        }
+    }
+
+    private UnlockedOperation operation(Plan plan, List<String> options) {
+        var command =
+                "kube restore -c %s%s --to-revision %s@%d%s"
+                        .formatted(
+                                scope.name(),
+                                plan.selection().arguments(),
+                                plan.point().lineage(),
+                                plan.point().revision(),
+                                ShellText.arguments(options));
+        return new UnlockedOperation(scope.cluster().orElseThrow(), command, app.clock());
+    }
+
+    private Result create(Plan plan, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var _ =
                         progress.interruptible(
@@ -144,8 +204,14 @@ public record KubeRestoreService(
                             notFound(
                                     Failure.TARGET_UNREACHABLE,
                                     ErrorCode.NO_SUCH_DELETE,
-                                    "no deletion of %s found in the backups; it may be in a gap or not archived yet"
-                                            .formatted(selection.text()))),
+                                    "no deletion of %s found in the backups; %s"
+                                            .formatted(
+                                                    selection.text(),
+                                                    selection.targetNamespace().isEmpty()
+                                                            ? "add -n NAMESPACE unless the kind is"
+                                                                    + " cluster-scoped"
+                                                            : "it may be in a gap or not archived"
+                                                                    + " yet"))),
                     Optional.empty());
         }
     }

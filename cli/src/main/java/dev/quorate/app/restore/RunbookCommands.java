@@ -83,7 +83,7 @@ record RunbookCommands(RunbookFacts facts) {
 
     /// Returns the size of the replacement cluster.
     int members() {
-        return facts.spec().external().isPresent() ? 1 : facts.spec().membersForNewCluster();
+        return facts.spec().membersForNewCluster();
     }
 
     private String restored(String verb, String target, String as, int members) {

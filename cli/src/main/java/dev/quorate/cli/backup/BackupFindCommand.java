@@ -86,14 +86,8 @@ public final class BackupFindCommand extends RepositoryCommand {
             }
             found.newest().map(KeyEventView::historyEnd).ifPresent(terminal::note);
             if (!output.format.document()) {
-                MassDeletionView.notes(found).forEach(terminal::note);
-                if (found.items().stream()
-                        .anyMatch(burst ->
-                                burst.prefix().length() > 1 && burst.overlapsKubernetes())) {
-                    terminal.note(
-                            "or:    quorate kube deleted -c %s%s  # for Kubernetes objects, which restore keys refuses"
-                                    .formatted(scope.name(), options));
-                }
+                MassDeletionView.notes(found, "-c " + scope.name() + options)
+                        .forEach(terminal::note);
             }
             return found.gaps().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
         }

@@ -6,6 +6,7 @@ import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.cli.output.Table;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,7 +32,9 @@ final class MassDeletionView {
     }
 
     /// Returns warnings, a summary of the largest burst, and the commands that undo it.
-    static List<String> notes(KeyHistoryService.Deletions found) {
+    ///
+    /// @param source the options that select the backups
+    static List<String> notes(KeyHistoryService.Deletions found, String source) {
         var notes = new ArrayList<String>();
         for (var gap : found.gaps()) {
             var revisions = new Revisions(gap.lineage(), gap.firstRevision(), gap.lastRevision());
@@ -48,9 +51,20 @@ final class MassDeletionView {
         }
         var largest = found.items().stream().max(Comparator.comparingLong(DeletionBurst::keys));
         if (largest.isPresent()) {
-            notes.add(summary(largest.get()));
-            notes.add("next:  " + largest.get().restoreAll());
-            notes.add("or:    " + largest.get().restoreKeys());
+            var burst = largest.get();
+            notes.add(summary(burst));
+            if (burst.prefix().length() > 1 && burst.overlapsKubernetes()) {
+                // An object becomes terminating some time before its key is deleted.
+                notes.add(
+                        "next:  quorate kube deleted %s --since %s  # prints the kube restore command"
+                                .formatted(
+                                        source,
+                                        Text.time(burst.from().minus(Duration.ofMinutes(15)))));
+                notes.add("or:    " + burst.restoreAll());
+            } else {
+                notes.add("next:  " + burst.restoreAll());
+                notes.add("or:    " + burst.restoreKeys());
+            }
         }
         return notes;
     }

@@ -5,7 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.output.DocumentStream;
 import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.Format;
@@ -156,7 +156,7 @@ public final class Terminal implements ProgressListener {
     /// @param question the prompt, without a question mark
     /// @throws OperatorException [Failure#UNCONFIRMED] if prompting is impossible or the answer is
     ///   no
-    public void confirm(ChangeOptions options, String question) throws IOException {
+    public void confirm(ConfirmOptions options, String question) throws IOException {
         if (options.yes) {
             return;
         }
@@ -175,7 +175,7 @@ public final class Terminal implements ProgressListener {
     ///
     /// @param given the value of `--confirm`, or null
     public void confirmByName(
-            ChangeOptions options, @Nullable String given, String name, String consequence)
+            ConfirmOptions options, @Nullable String given, String name, String consequence)
             throws IOException {
         if (name.equals(given)) {
             return;
@@ -201,7 +201,7 @@ public final class Terminal implements ProgressListener {
     ///
     /// @param given the value of `--confirm`, or null
     public void confirmSpec(
-            ChangeOptions options,
+            ConfirmOptions options,
             @Nullable String given,
             String name,
             List<SpecDiff.Change> changes)

@@ -4,8 +4,8 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.KubeRestoreService;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Implements `quorate kube restore`.
 @Command(
@@ -89,7 +90,7 @@ public final class KubeRestoreCommand extends BaseCommand {
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
     @Mixin private EncryptionOption encryption;
-    @Mixin private ChangeOptions change;
+    @Mixin private ConfirmOptions change;
     @Mixin private OutputOptions output;
 
     @Override
@@ -131,13 +132,20 @@ public final class KubeRestoreCommand extends BaseCommand {
                     } else {
                         terminal.confirm(
                                 change,
-                                "Create " + Text.count(planned.count(Action.CREATE), "object"));
+                                planned.count(Action.CREATE) == 0
+                                        ? "Add the missing owner references"
+                                        : "Create "
+                                                + Text.count(
+                                                        planned.count(Action.CREATE), "object"));
                     }
-                    result = service.apply(plan, terminal);
+                    result = service.apply(plan, options(), caller(), terminal);
                     var shown = warnings(planned.items());
                     warnings(result.items()).stream()
                             .filter(warning -> !shown.contains(warning))
                             .forEach(terminal::note);
+                }
+                if (!change.dryRun) {
+                    service.closeKilled(plan, options());
                 }
                 terminal.print(result, output.format, this::printSummary);
                 return result.count(Action.FAILED) > 0 ? ExitCode.WARNINGS : ExitCode.DONE;
@@ -155,6 +163,18 @@ public final class KubeRestoreCommand extends BaseCommand {
         }
         var parts = object.split("/", 2);
         return new ObjectSelection(parts[0], namespace, parts[1]);
+    }
+
+    private List<String> options() {
+        return Stream.of(
+                        List.of("--kubeconfig", kubeconfig().toString()),
+                        context == null ? List.<String>of() : List.of("--context", context),
+                        store.arguments(),
+                        identity.arguments(),
+                        trust.arguments(),
+                        encryption.arguments())
+                .flatMap(List::stream)
+                .toList();
     }
 
     private Path kubeconfig() {
@@ -214,14 +234,7 @@ public final class KubeRestoreCommand extends BaseCommand {
                                                 "object"),
                                         result.count(Action.VALIDATED))
                         : "Created " + Text.count(result.count(Action.CREATED), "object");
-        terminal()
-                .data(
-                        "%s; %d already existed, %d skipped, %d failed"
-                                .formatted(
-                                        done,
-                                        result.count(Action.EXISTS),
-                                        result.count(Action.SKIPPED),
-                                        result.count(Action.FAILED)));
+        terminal().data(done + "; " + result.others());
         result.items().stream()
                 .filter(item -> item.action() == Action.FAILED)
                 .forEach(item ->

@@ -6,21 +6,8 @@ import picocli.CommandLine.Option;
 
 import java.time.Duration;
 
-/// The options of every command that makes a change.
-public final class ChangeOptions {
-    @Option(names = "--dry-run", description = "Show the plan without changing anything.")
-    public boolean dryRun;
-
-    @Option(
-            names = {"-y", "--yes"},
-            description = "Do not ask for confirmation.")
-    public boolean yes;
-
-    @Option(
-            names = "--no-input",
-            description = "Never prompt; exit with code 7 if confirmation is required.")
-    public boolean noInput;
-
+/// Adds the options of a change that locks the cluster or runs in steps.
+public final class ChangeOptions extends ConfirmOptions {
     @Option(
             names = "--timeout",
             paramLabel = "DURATION",

@@ -24,7 +24,7 @@ class MassDeletionViewTest {
         var burst =
                 new MassDeletion(
                         new LineageId("00000000000000c1-aa"),
-                        "/registry/events/".getBytes(UTF_8),
+                        "/config/".getBytes(UTF_8),
                         3,
                         41,
                         60,
@@ -33,14 +33,14 @@ class MassDeletionViewTest {
                         true);
         var items = List.of(DeletionBurst.of(burst, "dev", clusterExists, onServers, false, ""));
         return MassDeletionView.notes(
-                new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty()));
+                new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty()), "-c dev");
     }
 
     /// A key that was created and deleted within the burst is not in any earlier revision.
     @Test
     void namesTheRevisionBeforeTheFirstDeletion() {
         assertThat(notes(true).getFirst())
-                .startsWith("3 deletions under /registry/events/")
+                .startsWith("3 deletions under /config/")
                 .endsWith("the last revision before them is 40");
     }
 

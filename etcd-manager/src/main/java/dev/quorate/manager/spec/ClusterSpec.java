@@ -211,7 +211,7 @@ public record ClusterSpec(
     /// Returns the size of a cluster that replaces this one. An even size is rounded down, which
     /// tolerates the same number of failures.
     public int membersForNewCluster() {
-        return (members - 1) | 1;
+        return external.isPresent() ? 1 : (members - 1) | 1;
     }
 
     public ClusterSpec withMembers(int wanted) {

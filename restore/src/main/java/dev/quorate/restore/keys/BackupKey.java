@@ -29,12 +29,12 @@ public record BackupKey(
     /// Returns whether an API server wrote a value. The key alone does not tell, because other
     /// programs also use `/registry`.
     public static boolean isKubernetesObject(byte[] key, byte[] value) {
-        if (ObjectKey.parse(key).isEmpty()) {
-            return false;
-        }
+
         var text = new String(value, StandardCharsets.ISO_8859_1);
         return text.startsWith("k8s\0")
                 || text.startsWith("k8s:enc:")
-                || (text.contains("apiVersion") && text.contains("metadata"));
+                || (ObjectKey.parse(key).isPresent()
+                        && text.contains("apiVersion")
+                        && text.contains("metadata"));
     }
 }

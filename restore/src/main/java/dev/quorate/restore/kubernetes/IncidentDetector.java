@@ -39,8 +39,8 @@ public final class IncidentDetector implements HistoryVisitor {
     /// @param began the change that made the object terminating
     private record Seen(boolean routine, Optional<KeyEvent> began) {}
 
-    /// Related deletions: those in one namespace without a long pause, or of one cluster-scoped
-    /// object.
+    /// Related deletions: those in one namespace without a long pause, of a definition and its
+    /// custom resources, or of one cluster-scoped object.
     public static final class Incident {
         private final List<ObjectKey> objects = new ArrayList<>();
         private KeyEvent first;
@@ -62,7 +62,8 @@ public final class IncidentDetector implements HistoryVisitor {
             return first;
         }
 
-        /// Returns whether the namespace was still terminating at the end of the history.
+        /// Returns whether the namespace or definition was still terminating at the end of the
+        /// history.
         public boolean terminating() {
             return terminating;
         }
@@ -75,7 +76,7 @@ public final class IncidentDetector implements HistoryVisitor {
         /// Returns the selection that restores the objects.
         public ObjectSelection selection() {
             var key = objects.getFirst();
-            return objects.size() > 1 || wholeNamespace()
+            return wholeNamespace() || (objects.size() > 1 && !isContainer(key))
                     ? ObjectSelection.ofNamespace(isNamespace(key) ? key.name() : key.namespace())
                     : new ObjectSelection(key.qualifiedResource(), key.namespace(), key.name());
         }
@@ -85,6 +86,11 @@ public final class IncidentDetector implements HistoryVisitor {
         public boolean objectsFirst() {
             return objectsFirst;
         }
+
+        /// Each `helm upgrade` deletes the Secret of the oldest release.
+        private boolean isHelmCleanup() {
+            return objects.size() == 1 && objects.getFirst().name().startsWith("sh.helm.release.");
+        }
     }
 
     public IncidentDetector(ObjectDecoder decoder) {
@@ -93,7 +99,7 @@ public final class IncidentDetector implements HistoryVisitor {
 
     /// Returns the incidents, oldest first.
     public List<Incident> incidents() {
-        return List.copyOf(incidents);
+        return incidents.stream().filter(incident -> !incident.isHelmCleanup()).toList();
     }
 
     public List<RevisionRange.Missing> gaps() {
@@ -102,7 +108,7 @@ public final class IncidentDetector implements HistoryVisitor {
 
     /// Returns the number of deletions that were left out.
     public long routine() {
-        return routine;
+        return routine + incidents.stream().filter(Incident::isHelmCleanup).count();
     }
 
     /// Returns whether any value was written by an API server. Other programs also use `/registry`.
@@ -140,10 +146,18 @@ public final class IncidentDetector implements HistoryVisitor {
         }
         try {
             var object = decoder.decode(change.key(), change.value()).json();
-            var earlier = Optional.ofNullable(seen.get(key)).flatMap(Seen::began);
+            var previous = Optional.ofNullable(seen.get(key));
+            var earlier = previous.flatMap(Seen::began);
             var began = earlier.or(() -> ObjectRules.deletionRequested(object).map(_ -> change));
-            seen.put(key, new Seen(ObjectRules.skipReason(key, object).isPresent(), began));
-            if (isNamespace(key) && earlier.isEmpty() && began.isPresent()) {
+            // The kubelet marks a terminating Pod as finished.
+            var expected =
+                    previous.filter(_ -> earlier.isPresent())
+                            .map(Seen::routine)
+                            .orElseGet(() ->
+                                    ObjectRules.isFinished(key, object)
+                                            || ObjectRules.isControlled(key, object));
+            seen.put(key, new Seen(expected, began));
+            if (isContainer(key) && earlier.isEmpty() && began.isPresent()) {
                 var incident = add(key, change, change);
                 incident.terminating = true;
                 incident.objectsFirst = incident.objects.size() > 1;
@@ -160,7 +174,7 @@ public final class IncidentDetector implements HistoryVisitor {
                 || resource.equals("endpoints")
                 || known.map(Seen::routine).orElse(CONTROLLED.contains(resource))) {
             routine++;
-        } else if (isNamespace(key)) {
+        } else if (isContainer(key)) {
             add(key, change, change).terminating = false;
             open.remove(key.name());
         } else {
@@ -169,21 +183,31 @@ public final class IncidentDetector implements HistoryVisitor {
     }
 
     private Incident add(ObjectKey key, KeyEvent began, KeyEvent change) {
-        var namespace = isNamespace(key) ? key.name() : key.namespace();
-        var incident = namespace.isEmpty() ? null : open.get(namespace);
+        var group =
+                isContainer(key)
+                        ? key.name()
+                        : !key.group().isEmpty() && open.containsKey(key.qualifiedResource())
+                                ? key.qualifiedResource()
+                                : key.namespace();
+        var incident = group.isEmpty() ? null : open.get(group);
         if (incident == null
                 || (!incident.terminating
                         && incident.until.plus(PAUSE_MAX).isBefore(began.notBefore()))) {
             incident = new Incident(began);
             incidents.add(incident);
-            open.put(namespace, incident);
+            open.put(group, incident);
         }
-        if (!(isNamespace(key) && incident.terminating)) {
+        if (!(isContainer(key) && incident.terminating)) {
             incident.objects.add(key);
         }
         incident.first = began.revision() < incident.first.revision() ? began : incident.first;
         incident.until = change.notAfter();
         return incident;
+    }
+
+    /// Returns whether deleting the object deletes the objects in it, or of its kind.
+    private static boolean isContainer(ObjectKey key) {
+        return ObjectRules.resource(key).matches("namespaces|customresourcedefinitions");
     }
 
     private static boolean isNamespace(ObjectKey key) {

@@ -48,7 +48,11 @@ public final class KubeClient implements AutoCloseable {
         }
 
         String message() {
-            return body.path("message").asString("HTTP status " + status);
+            return body.path("message")
+                    .asString(
+                            "HTTP status "
+                                    + status
+                                    + (notFound() ? ": the server does not have this kind" : ""));
         }
     }
 

@@ -50,6 +50,7 @@ public final class ObjectRestorer {
         Action action = Action.CREATE;
         String detail = "";
         boolean ownersPending;
+        JsonNode liveOwners = JSON.missingNode();
 
         /// The volume to bind a claim to, as it was when the plan was made.
         Optional<JsonNode> volume = Optional.empty();
@@ -67,9 +68,17 @@ public final class ObjectRestorer {
             return ObjectRules.resource(key).equals(resource);
         }
 
+        boolean isDefaultAccount() {
+            return is("serviceaccounts") && key.name().equals("default");
+        }
+
+        boolean isReplacedBy(JsonNode live) {
+            return !live.at("/metadata/uid").equals(entry.at("/metadata/uid"));
+        }
+
         String path(String name) {
             return KubeClient.path(
-                    body.path("apiVersion").asString(""), key.namespace(), key.resource(), name);
+                    body.path("apiVersion").asString("v1"), key.namespace(), key.resource(), name);
         }
 
         void set(Action result, String reason) {
@@ -97,20 +106,26 @@ public final class ObjectRestorer {
     }
 
     /// Compares the objects with the cluster without changing anything.
-    ///
-    /// @param entries in the order of creation
-    public static ObjectRestorer plan(KubeClient api, List<Entry> entries)
+    public static ObjectRestorer plan(
+            KubeClient api, ObjectSelection selection, ObjectSelection.Contents contents)
             throws InterruptedException {
         var restorer = new ObjectRestorer(api);
-        for (var entry : entries) {
+        for (var entry : contents.entries()) {
             var step = new Step(entry);
-            restorer.plan(step);
+            restorer.plan(step, selection.names(step.key));
             restorer.steps.add(step);
+        }
+        for (var entry : contents.unreadable()) {
+            var step = new Step(entry);
+            if (!api.get(step.path(step.key.name())).ok()) {
+                step.set(Action.FAILED, "cannot check its owner: " + entry.problem());
+                restorer.steps.add(step);
+            }
         }
         return restorer;
     }
 
-    private void plan(Step step) throws InterruptedException {
+    private void plan(Step step, boolean named) throws InterruptedException {
         if (step.entry.object().isEmpty()) {
             step.set(Action.FAILED, step.entry.problem());
             return;
@@ -127,23 +142,22 @@ public final class ObjectRestorer {
                     "choose a point with --to-time that is before "
                             + step.entry.at("/metadata/deletionTimestamp").asString(""));
         }
-        var skip =
-                ObjectRules.skipReason(step.key, stored.json())
-                        .or(() ->
-                                Optional.of("managed by a controller")
-                                        .filter(_ -> followsSelector(step)));
-        if (skip.isPresent()) {
-            step.set(Action.SKIPPED, skip.get());
+        if (ObjectRules.isFinished(step.key, stored.json())) {
+            step.set(Action.SKIPPED, "finished");
+            return;
+        }
+        if (!named
+                && (ObjectRules.isControlled(step.key, stored.json()) || followsSelector(step))) {
+            step.set(Action.SKIPPED, "managed by a controller");
             return;
         }
         var live = api.get(step.path(step.key.name()));
-        if (live.ok()) {
-            if (ObjectRules.deletionRequested(live.body()).isPresent()) {
-                step.set(Action.FAILED, "still terminating; retry when the object is gone");
-            } else {
-                step.set(Action.EXISTS, "");
-                step.ownersPending = live.body().at("/metadata/annotations").has(OWNERS_PENDING);
-            }
+        if (live.ok() && !isGeneratedAccount(step, live.body())) {
+            exists(step, live.body());
+            return;
+        }
+        if (!live.ok() && !live.notFound()) {
+            step.set(Action.FAILED, "cannot check whether it exists: " + live.message());
             return;
         }
         if (terminating) {
@@ -160,6 +174,43 @@ public final class ObjectRestorer {
         if (step.is("persistentvolumeclaims")) {
             planVolume(step);
         }
+    }
+
+    /// Fails if a controller has replaced a deleted claim or Secret with one that lacks the data.
+    private void exists(Step step, JsonNode live) throws InterruptedException {
+        var volume = step.body.at("/spec/volumeName").asString("");
+        step.set(Action.EXISTS, "");
+        step.ownersPending = live.at("/metadata/annotations").has(OWNERS_PENDING);
+        step.liveOwners = live.at("/metadata/ownerReferences");
+        if (ObjectRules.deletionRequested(live).isPresent()) {
+            step.set(Action.FAILED, "still terminating; retry when the object is gone");
+        } else if (step.is("persistentvolumeclaims")
+                && !volume.isEmpty()
+                && !volume.equals(live.at("/spec/volumeName").asString(""))
+                && !api.get(KubeClient.path("v1", "", "persistentvolumes", volume)).notFound()) {
+            step.set(
+                    Action.FAILED,
+                    "a new claim has this name, and is not bound to the old volume " + volume);
+        } else if (step.is("secrets")
+                && step.isReplacedBy(live)
+                && step.body
+                        .path("data")
+                        .propertyStream()
+                        .anyMatch(data ->
+                                !data.getValue().equals(live.path("data").path(data.getKey())))) {
+            step.set(
+                    Action.FAILED,
+                    "a new Secret has this name, and its data differs from the backup");
+        }
+    }
+
+    /// Returns whether Kubernetes has replaced the `default` account with an empty one, which no
+    /// client has changed since.
+    private static boolean isGeneratedAccount(Step step, JsonNode live) {
+        return step.isDefaultAccount()
+                && step.isReplacedBy(live)
+                && live.at("/metadata/managedFields").isEmpty()
+                && !ObjectRules.stripped(step.key, (ObjectNode) live).equals(step.body);
     }
 
     /// Endpoints have no owner reference. They are written by hand only if the Service has no
@@ -234,7 +285,7 @@ public final class ObjectRestorer {
                     response.body().at("/details/kind").asString("")
                             + "/"
                             + response.body().at("/details/name").asString("");
-            if (response.ok()) {
+            if (response.ok() || response.alreadyExists()) {
                 step.action = Action.VALIDATED;
             } else if (!absent.contains(needed)
                     && !absent.contains("customresourcedefinitions/" + step.key.qualifiedResource())
@@ -300,9 +351,7 @@ public final class ObjectRestorer {
             var _ = Await.until(Duration.ofMillis(200), () -> false);
             response = post(step, false);
         }
-        if (response.alreadyExists()
-                && step.is("serviceaccounts")
-                && step.key.name().equals("default")) {
+        if (response.alreadyExists() && step.isDefaultAccount()) {
             // The controller creates this account with the namespace, but without its pull secrets.
             response = api.patch(step.path("default"), step.body);
         }
@@ -321,7 +370,12 @@ public final class ObjectRestorer {
 
     private KubeClient.Response post(Step step, boolean dryRun) throws InterruptedException {
         var response = api.create(step.path(""), step.body, dryRun);
-        // Load balancers outside the cluster may depend on the old ports, so those are tried first.
+        // Kubelets and load balancers may depend on the old addresses, so those are tried first.
+        if (step.is("services") && response.message().contains("spec.clusterIP")) {
+            ObjectRules.remove(step.body, "/spec", "clusterIP", "clusterIPs");
+            step.warnings.add("gets a new cluster IP: " + response.message());
+            response = api.create(step.path(""), step.body, dryRun);
+        }
         if (step.is("services") && response.message().contains("nodePort")) {
             step.body.at("/spec/ports").forEach(port -> ObjectRules.remove(port, "", "nodePort"));
             step.warnings.add("gets new node ports: " + response.message());
@@ -353,6 +407,11 @@ public final class ObjectRestorer {
         if (owners.size() == references.size()) {
             patch.withObject("/metadata/annotations").putNull(OWNERS_PENDING);
         }
+        // The patch replaces the whole list.
+        step.liveOwners
+                .valueStream()
+                .filter(live -> !owners.findValues("uid").contains(live.path("uid")))
+                .forEach(owners::add);
         var response = api.patch(step.path(step.key.name()), patch);
         if (!response.ok()) {
             step.set(Action.FAILED, "created, but cannot set its owners: " + response.message());

@@ -32,11 +32,23 @@ public record ObjectSelection(String kind, String namespace, String name) {
             return object.map(stored -> stored.json().at(pointer))
                     .orElse(MissingNode.getInstance());
         }
+
+        /// Endpoints are deleted with their Service, although they have no owner reference.
+        private boolean owns(Entry other) {
+            return other.at("/metadata/ownerReferences")
+                            .findValues("uid")
+                            .contains(at("/metadata/uid"))
+                    || (key.qualifiedResource().equals("services")
+                            && other.key.equals(
+                                    new ObjectKey("", "endpoints", key.namespace(), key.name())));
+        }
     }
 
     /// @param entries in the order of creation
+    /// @param unreadable other objects of the namespace, which the named object may own
     /// @param clusterUid the UID of `kube-system` in the backup
-    public record Contents(List<Entry> entries, Optional<String> clusterUid) {}
+    public record Contents(
+            List<Entry> entries, List<Entry> unreadable, Optional<String> clusterUid) {}
 
     public static ObjectSelection ofNamespace(String name) {
         return new ObjectSelection("namespace", "", name);
@@ -49,7 +61,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
     }
 
     /// Returns the namespace that is selected, or that contains the object; empty for neither.
-    String targetNamespace() {
+    public String targetNamespace() {
         return names(new ObjectKey("", "namespaces", "", name)) ? name : namespace;
     }
 
@@ -93,14 +105,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
                             }
                         }));
         for (int i = 0; i < selected.size(); i++) {
-            var uid = selected.get(i).at("/metadata/uid");
-            var owned =
-                    neighbors.stream()
-                            .filter(entry ->
-                                    entry.at("/metadata/ownerReferences")
-                                            .findValues("uid")
-                                            .contains(uid))
-                            .toList();
+            var owned = neighbors.stream().filter(selected.get(i)::owns).toList();
             neighbors.removeAll(owned);
             selected.addAll(owned);
         }
@@ -109,6 +114,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
                         .thenComparing(entry -> entry.key().text()));
         return new Contents(
                 selected,
+                neighbors.stream().filter(entry -> entry.object().isEmpty()).toList(),
                 system.stream()
                         .findFirst()
                         .flatMap(entry -> entry.at("/metadata/uid").stringValueOpt()));

@@ -1,0 +1,53 @@
+package dev.quorate.app;
+
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.state.Journal;
+
+import java.io.IOException;
+import java.time.InstantSource;
+
+/// Records an operation that takes no lock in a cluster's history.
+///
+/// @param command the arguments that repeat the operation
+public record UnlockedOperation(Cluster cluster, String command, InstantSource clock) {
+    private static final long NO_EPOCH = 0;
+
+    /// Performs the operation and journals its steps.
+    public interface Work<T, E extends Exception> {
+        T run(Journal.Writer journal) throws IOException, InterruptedException, E;
+    }
+
+    /// @param kind one word, such as `keys`
+    public <T, E extends Exception> T run(String kind, Caller caller, Work<T, E> work)
+            throws IOException, InterruptedException, E {
+        var journal =
+                cluster.state()
+                        .journal()
+                        .beginUnplanned(kind, caller.user(), command, NO_EPOCH, clock.instant());
+        try {
+            var outcome = work.run(journal);
+            journal.close("done", clock.instant());
+            return outcome;
+        } catch (Exception failed) {
+            journal.close(
+                    failed instanceof InterruptedException
+                            ? "interrupted"
+                            : "failed: " + failed.getMessage(),
+                    clock.instant());
+            throw failed;
+        }
+    }
+
+    /// Closes the entries of killed runs whose command begins with a prefix.
+    public void closeKilled(String prefix) throws IOException {
+        var records = cluster.state().journal();
+        for (var earlier : records.operations()) {
+            if (!earlier.closed()
+                    && earlier.command().startsWith(prefix)
+                    && cluster.state().writable()) {
+                records.resume(earlier, NO_EPOCH)
+                        .close("superseded by: " + command, clock.instant());
+            }
+        }
+    }
+}
