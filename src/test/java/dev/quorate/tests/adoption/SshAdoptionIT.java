@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.KubeadmCluster;
+import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
 
 import org.junit.jupiter.api.Tag;
@@ -130,7 +131,29 @@ class SshAdoptionIT {
             assertThat(run(adopt + first.address()).expect(0).err())
                     .contains("Debian package", "http://%s:12379".formatted(first.address()));
             run(adopt + second.address()).expectRefusal(2, "is not one of its known members");
+
+            // A node that advertises the address of a recorded host must not replace that host.
+            var spec = Files.readString(quorate.home().resolve("clusters/pg/cluster.yaml"));
+            advertise(second, first.address() + ":12379");
+            run(adopt + second.address()).expectRefusal(2, "which is the address of host");
+            advertise(second, "224.0.0.1:12379");
+            run(adopt + second.address()).expectRefusal(2, "is a multicast or broadcast address");
+            assertThat(quorate.home().resolve("clusters/pg/cluster.yaml")).hasContent(spec);
+
+            // An adoption at another endpoint than the advertised one can be repeated.
+            advertise(second, second.address() + ":12381");
+            var direct =
+                    "%s%s --endpoints http://%2$s:12379"
+                            .formatted(adopt.replace(" pg ", " direct "), second.address());
+            run(direct).expect(0);
+            run(direct).expect(0);
         }
+    }
+
+    private static void advertise(TestHost host, String hostPort) {
+        host.succeed(
+                "sed -i 's|^ETCD_ADVERTISE_CLIENT_URLS=.*|ETCD_ADVERTISE_CLIENT_URLS=http://%s|' /etc/default/etcd; systemctl restart etcd"
+                        .formatted(hostPort));
     }
 
     /// Also prints the command and its output, which the guide quotes.

@@ -13,6 +13,7 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.HostAddress;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import java.io.IOException;
@@ -54,7 +55,17 @@ public final class NodeDiscovery {
         }
 
         HostSpec host() {
-            var address = Endpoint.of(url()).address();
+            var address = Endpoint.of(url()).address().toLowerCase(Locale.ROOT);
+            try {
+                var _ = HostAddress.parse(address);
+            } catch (IllegalArgumentException invalid) {
+                throw badInput(
+                        ErrorCode.DISCOVERY_FAILED,
+                        "etcd on %s advertises an unusable client URL: %s"
+                                .formatted(label(), invalid.getMessage()),
+                        "correct --advertise-client-urls there, or adopt the cluster with"
+                                + " --endpoints only");
+            }
             var name =
                     Stream.concat(found.member().stream(), Stream.of(address))
                             .map(text -> text.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "-"))
@@ -150,10 +161,12 @@ public final class NodeDiscovery {
                                                                 state.copiedClientFile())),
                                         Optional.empty(),
                                         own.installation()));
+        // The spec may reach a recorded node at another URL than the advertised one.
+        var added = nodes.stream().filter(node -> !isRecorded(node)).toList();
         var urls =
-                nodes.size() == 1 && first.ssh().isEmpty()
+                added.equals(List.of(first)) && first.ssh().isEmpty()
                         ? own.endpoints()
-                        : nodes.stream().map(Node::url).toList();
+                        : added.stream().map(Node::url).toList();
         var before = adopted.map(ExternalSpec::endpoints).orElse(List.of());
         if (adopted.isPresent()) {
             requireAdoptedCluster(before);
@@ -174,16 +187,43 @@ public final class NodeDiscovery {
                 Optional.empty());
     }
 
+    private boolean isRecorded(Node node) {
+        var found = node.host();
+        return adopted.stream()
+                .flatMap(spec -> spec.hosts().stream())
+                .anyMatch(host ->
+                        host.address().equals(found.address())
+                                && host.ssh()
+                                        .map(SshTarget::host)
+                                        .equals(found.ssh().map(SshTarget::host)));
+    }
+
+    /// A node of another cluster can advertise the same private address, so the address alone never
+    /// redirects a recorded host to another machine.
+    private HostSpec updated(HostSpec old, HostSpec found) {
+        if (old.local() || found.local()) {
+            return old;
+        }
+        var before = old.ssh().orElseThrow().host();
+        var after = found.ssh().orElseThrow().host();
+        if (!before.equals(after)) {
+            throw badInput(
+                    ErrorCode.DISCOVERY_FAILED,
+                    "%s advertises %s, which is the address of host %s (SSH: %s)"
+                            .formatted(after, old.address(), old.name(), before),
+                    "quorate cluster apply -c %s -f FILE  # if both are the same machine: FILE is a copy of %s with the new SSH host"
+                            .formatted(cluster, state.specFile()));
+        }
+        return ExternalSpec.host(old.name(), old.address(), found.ssh());
+    }
+
     /// Keeps the name of a host that is already recorded.
     private List<HostSpec> hosts(List<HostSpec> before) {
         var hosts = new LinkedHashMap<String, HostSpec>();
         before.forEach(host -> hosts.put(host.address(), host));
         for (var node : nodes) {
             var host = node.host();
-            hosts.merge(
-                    host.address(),
-                    host,
-                    (old, _) -> ExternalSpec.host(old.name(), old.address(), host.ssh()));
+            hosts.merge(host.address(), host, this::updated);
         }
         if (hosts.values().stream().map(HostSpec::name).distinct().count() < hosts.size()
                 || hosts.values().stream().filter(HostSpec::local).count() > 1
@@ -201,8 +241,8 @@ public final class NodeDiscovery {
         return List.copyOf(hosts.values());
     }
 
-    /// A restore in place would overwrite the nodes of another cluster. The connection check then
-    /// verifies that all endpoints belong together.
+    /// Catches a command that names the wrong cluster. The connection check compares only the
+    /// endpoints that respond, so a restore in place must check each node again.
     private void requireAdoptedCluster(List<URI> endpoints) throws IOException {
         var known = new ArrayList<>(endpoints);
         state.knownMembers()
@@ -210,7 +250,8 @@ public final class NodeDiscovery {
                 .forEach(member -> member.endpoint().map(URI::create).ifPresent(known::add));
         if (nodes.stream()
                 .noneMatch(node ->
-                        known.contains(node.url())
+                        isRecorded(node)
+                                || known.contains(node.url())
                                 || (node.ssh().isEmpty()
                                         && known.containsAll(node.found().spec().endpoints())))) {
             throw badInput(

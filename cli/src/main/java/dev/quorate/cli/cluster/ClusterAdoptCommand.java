@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.NodeDiscovery;
@@ -8,6 +9,7 @@ import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.AgeRecipient;
 import dev.quorate.manager.spec.value.DnsLabel;
 
@@ -105,8 +107,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                         kind,
                         found.hosts());
         print(resolved);
-        var secrets =
-                new HashMap<>(nodes.copies(external, note -> terminal().note("note:  " + note)));
+        var secrets = new HashMap<>(nodes.copies(external, this::note));
         resolved.password()
                 .ifPresent(password ->
                         secrets.put(external.login().orElseThrow().passwordFile(), password));
@@ -119,7 +120,11 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         var external = resolved.spec();
         resolved.source()
                 .ifPresent(source ->
-                        terminal.note("Found      " + source.replace("\n", "\n           ")));
+                        terminal.note(
+                                "Found      "
+                                        + source.lines()
+                                                .map(Text::printable)
+                                                .collect(Collectors.joining("\n           "))));
         terminal.note(
                 "Endpoints  "
                         + external.endpoints().stream()
@@ -133,9 +138,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                                             "%s (%s)"
                                                     .formatted(
                                                             host.name(),
-                                                            host.local()
-                                                                    ? "this machine"
-                                                                    : host.address()))
+                                                            host.ssh()
+                                                                    .map(SshTarget::host)
+                                                                    .orElse("this machine")))
                                     .collect(Collectors.joining(", ")));
         }
         external.caFile().ifPresent(file -> terminal.note("CA         " + file));
@@ -149,6 +154,11 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                         terminal.note(
                                 "User       %s (password in %s)"
                                         .formatted(login.user(), login.passwordFile())));
-        resolved.notes().forEach(note -> terminal.note("note:  " + note));
+        resolved.notes().forEach(this::note);
+    }
+
+    /// Notes contain paths that a node has chosen.
+    private void note(String text) {
+        terminal().note("note:  " + Text.printable(text));
     }
 }

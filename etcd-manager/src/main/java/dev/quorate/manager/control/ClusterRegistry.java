@@ -320,7 +320,9 @@ public final class ClusterRegistry {
             }
             DurableFiles.replace(
                     state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
-            state.write(KnownMembers.NONE);
+            if (before.filter(record -> record.state() != State.DESTROYED).isEmpty()) {
+                state.write(KnownMembers.NONE);
+            }
             state.write(
                     before.map(record ->
                                     record.state() == State.RESTORING

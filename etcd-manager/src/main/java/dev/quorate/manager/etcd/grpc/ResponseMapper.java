@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Text;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.MemberHash;
@@ -59,7 +60,8 @@ final class ResponseMapper {
     private static MemberList.EtcdMember member(Member member) {
         return new MemberList.EtcdMember(
                 new MemberId(member.getID()),
-                member.getName(),
+                // A member chooses its own name, which is printed in commands.
+                Text.printable(member.getName()),
                 member.getPeerURLsList(),
                 member.getClientURLsList(),
                 member.getIsLearner());
