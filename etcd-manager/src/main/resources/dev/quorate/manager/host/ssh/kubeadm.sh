@@ -183,12 +183,13 @@ readiness() {
         echo "${said:-kubectl failed}" | tail -n 1
 }
 
-# copy_data DATA INCARNATION UNMARKED. tar exits with 1 if a running etcd changes a file.
+# copy_data DATA INCARNATION UNMARKED. tar exits with 1 if a running etcd changes a file. The log is copied last,
+# because etcd does not start on a database that is ahead of it.
 copy_data() {
     source=$1/quarantine-$2
     [ "$(incarnation "$1" "$3")" != "$2" ] || source=$1
     [ -d "$source/member" ] || fail "$source/member does not exist"
-    tar -c -I 'gzip -1' --exclude '*.tmp' -C "$source/member" . || [ $? = 1 ]
+    tar -c -I 'gzip -1' --exclude '*.tmp' -C "$source/member" ./snap ./wal || [ $? = 1 ]
 }
 
 "$@"
