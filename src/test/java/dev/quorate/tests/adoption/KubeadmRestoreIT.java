@@ -267,7 +267,7 @@ class KubeadmRestoreIT {
                         + " /var/lib/etcd/member/{snap/db,wal/*.wal}; do head -c 65536 /dev/urandom"
                         + " >$file; done; kill -9 $pid");
         }
-        run("cluster status prod").expect(4);
+        run("cluster status prod").expect(10);
 
         run(LATEST).expect(0);
 
