@@ -205,14 +205,13 @@ public final class KubeadmRestorer implements DataReplacement {
         var begun = System.nanoTime();
         var deadline = begun + timeout.toNanos();
         if (!installed) {
-            var unmarked = ControlPlane.unmarked(record);
+            var known = ControlPlane.known(record);
             run(Step.STOP_API, journal, () -> onEveryNode(lock, node -> node.shell().stopApi()));
             run(
                     Step.STOP_ETCD,
                     journal,
                     () -> onEveryNode(lock, node -> node.shell().stopEtcd(node.etcd().peerUrl())));
-            NodeAction swap =
-                    node -> node.shell().swap(node.etcd().dataDir(), incarnation, unmarked);
+            NodeAction swap = node -> node.shell().swap(node.etcd().dataDir(), incarnation, known);
             run(Step.SWAP, journal, () -> onEveryNode(lock, swap));
         }
         run(Step.START_ETCD, journal, () -> startEtcd(lock, deadline));

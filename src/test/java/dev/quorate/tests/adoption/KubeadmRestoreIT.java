@@ -181,6 +181,11 @@ class KubeadmRestoreIT {
         full.expectRefusal(6, "not enough space in /var/lib/etcd on node h3");
         assertThat(first.succeed("ls /var/lib/etcd")).doesNotContain("staged");
 
+        last.succeed("cd /etc/kubernetes/pki; cp etcd/ca.crt etcd-ca.crt; cp ca.crt etcd/ca.crt");
+        var foreign = run(LATEST);
+        last.succeed("cd /etc/kubernetes/pki; mv etcd-ca.crt etcd/ca.crt");
+        foreign.expectRefusal(6, "node h3 belongs to another cluster");
+
         var file = QUORATE.home().resolve("clusters/prod/cluster.yaml");
         var spec = Files.readString(file);
         Files.writeString(file, spec.replaceFirst(" *- name: h3\n.*\n", ""));
@@ -212,6 +217,9 @@ class KubeadmRestoreIT {
         assertThat(rebooted.succeed("ls " + MANIFESTS)).isEmpty();
         assertThat(run("cluster status prod").toString())
                 .contains("restore has not finished", "quorate " + command);
+        run("backup now -c prod").expectRefusal(6, "has not finished");
+        run("cluster forget prod --yes").expectRefusal(6, "has not finished");
+
         killAfter(command, "Started etcd");
         assertThat(run(command).expect(0).err()).contains("This resumes").doesNotContain("Stopped");
         assertServes("before-kill", "after-kill");
@@ -223,6 +231,9 @@ class KubeadmRestoreIT {
         awaitStreaming();
         long target = create("target");
         awaitArchived(target);
+        // As if the last restore had been run from another state directory.
+        nodes.forEach(
+                node -> node.succeed("echo unknown >/var/lib/etcd/member/quorate-incarnation"));
         // This keeps the restore from stopping the first API server.
         var command = QUORATE.start(restoreTo(target).split(" "));
         assertThat(
@@ -272,6 +283,39 @@ class KubeadmRestoreIT {
         run(LATEST).expect(0);
 
         assertServes("archived", "none");
+    }
+
+    @Test
+    @Order(6)
+    void restoresAfterTheFirstNodeHasBootstrappedAClusterOfItsOwn() throws Exception {
+        awaitStreaming();
+        long target = create("before-loss");
+        awaitArchived(target);
+        for (var node : nodes) {
+            node.succeed(
+                    "systemctl stop kubelet; kill -9 $(pidof etcd kube-apiserver); rm -rf"
+                            + " /var/lib/etcd/member");
+        }
+        // These are the flags that kubeadm writes.
+        first.succeed(
+                "sed -i '/initial-cluster-state/d; /--initial-cluster=/s/,.*//' %s/etcd.yaml"
+                        .formatted(MANIFESTS));
+        nodes.forEach(node -> node.succeed("systemctl start kubelet"));
+        await(
+                "the new cluster",
+                () -> run("cluster status prod").out(),
+                out -> out.contains("1/1 healthy"));
+
+        var file = QUORATE.home().resolve("clusters/prod/cluster.yaml");
+        var spec = Files.readString(file);
+        Files.writeString(file, spec.replaceAll(" *- name: h[23]\n.*\n", ""));
+        var alone = run(restoreTo(target));
+        Files.writeString(file, spec);
+        alone.expectRefusal(6, "vanished from the member list");
+
+        run(restoreTo(target)).expect(0);
+
+        assertServes("before-loss", "none");
     }
 
     private static String restoreTo(long revision) {

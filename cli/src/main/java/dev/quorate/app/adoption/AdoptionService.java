@@ -16,6 +16,7 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.doctor.ServerCheck;
 import dev.quorate.app.doctor.Servers;
+import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
@@ -28,6 +29,7 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDecoder;
@@ -135,6 +137,7 @@ public record AdoptionService(AppContext app) {
         var clusters = app.clusters();
         var spec = clusters.withDefaultStore(requested);
         clusters.requireAdoptable(spec);
+        clusters.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
             etcd = connect(spec.external().orElseThrow(), secrets);
@@ -373,12 +376,13 @@ public record AdoptionService(AppContext app) {
 
     /// Stops monitoring and backups, and deletes saved credentials. The backups and their signing
     /// key remain.
-    public Outcome forget(Cluster cluster, Duration lockTimeout, Caller caller) throws IOException {
+    public Outcome forget(Cluster cluster, Duration lockTimeout, Caller caller)
+            throws IOException, InterruptedException {
         var changed = isProtected(cluster);
         var command = "cluster forget " + cluster.name();
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
             if (changed) {
-                cluster.state().write(cluster.record().in(State.DESTROYED));
+                cluster.state().write(forgotten(cluster));
                 record(cluster, "forget", command, caller);
             }
             Files.deleteIfExists(cluster.state().passwordFile());
@@ -386,6 +390,28 @@ public record AdoptionService(AppContext app) {
             Files.deleteIfExists(cluster.state().copiedCaFile());
         }
         return new Outcome(cluster.name(), changed);
+    }
+
+    /// An unfinished restore needs the record and the credentials. It can be abandoned only after
+    /// the operator has started etcd, whose data then has no known origin.
+    private ClusterRecord forgotten(Cluster cluster) throws IOException, InterruptedException {
+        var record = cluster.record();
+        if (record.state() != State.RESTORING) {
+            return record.in(State.DESTROYED);
+        }
+        if (cluster.observe(AppContext.PROBE_TIMEOUT).voters().stream()
+                .noneMatch(MemberView::healthy)) {
+            IncompleteLifecycle.requireNotRestoring(record);
+        }
+        return new ClusterRecord(
+                record.format(),
+                record.name(),
+                record.uid(),
+                app.clusters().incarnation(record.name()),
+                record.createdAt(),
+                State.DESTROYED,
+                "",
+                true);
     }
 
     private void record(Cluster cluster, String kind, String command, Caller caller)

@@ -7,6 +7,7 @@ import java.util.Optional;
 ///
 /// @param revision the revision that was restored
 /// @param servedRevision the first revision of the restored cluster
+/// @param verifiedMembers the members that responded to this machine, and so were compared
 /// @param matchesSource false if a client compacted the cluster before it could be compared
 /// @param savedBackup the backup of the state before the restore
 /// @param outageSeconds from stopping the first old member until all new ones were healthy; empty
@@ -18,6 +19,7 @@ public record InPlaceResult(
         long revision,
         long servedRevision,
         int members,
+        int verifiedMembers,
         long keys,
         boolean matchesSource,
         Optional<String> savedBackup,

@@ -219,7 +219,7 @@ public final class InPlaceService implements Closeable {
                         view,
                         view.at()));
         if (kubeadm.isPresent()) {
-            kubeadm.get().requireMembers(cluster, view);
+            kubeadm.get().requireMembers(cluster, view, options.skipUnreachable());
         }
         return view;
     }
@@ -473,7 +473,9 @@ public final class InPlaceService implements Closeable {
             List<String> notes)
             throws IOException, InterruptedException {
         var steps =
-                kubeadm.isPresent() ? kubeadmSteps(work, notes) : managedSteps(work, view, notes);
+                kubeadm.isPresent()
+                        ? kubeadmSteps(work, view, notes)
+                        : managedSteps(work, view, notes);
         if (restoring()) {
             notes.add(
                     "This replaces an unfinished restore. Its data is quarantined, and also backed"
@@ -568,7 +570,7 @@ public final class InPlaceService implements Closeable {
     }
 
     /// Checks the restore of a kubeadm cluster, adds its notes, and returns its steps.
-    private List<String> kubeadmSteps(Work work, List<String> notes) {
+    private List<String> kubeadmSteps(Work work, ClusterView view, List<String> notes) {
         if (!work.version().equals(version)) {
             throw refused(
                     ErrorCode.VERSION_SKEW,
@@ -579,6 +581,12 @@ public final class InPlaceService implements Closeable {
         notes.add(
                 "The Kubernetes API is unavailable for a minute or two. The kubelet on each control"
                         + " plane node is restarted; workloads keep running.");
+        if (view.membership().isEmpty() && !restoring()) {
+            notes.add(
+                    "etcd does not respond to this machine. If it is running, repair the connection"
+                            + " first: the API servers start only after Quorate has verified the"
+                            + " restored etcd.");
+        }
         return KubeadmRestorer.steps(false);
     }
 
@@ -610,7 +618,8 @@ public final class InPlaceService implements Closeable {
             if (!cluster.record().equals(record) || !cluster.spec().equals(spec)) {
                 throw changed();
             }
-            if (undoesRunningControlPlane(plan)) {
+            var stops = undoesRunningControlPlane(plan);
+            if (stops) {
                 try {
                     KubeadmRestorer.stop(kubeadm.orElseThrow(), lock);
                     plan = planUndo();
@@ -622,7 +631,11 @@ public final class InPlaceService implements Closeable {
                 }
             }
             if (plan.work().isPresent()) {
-                restorer.begin(prepare(restorer, plan, plan.work().get(), lock), lock);
+                try {
+                    restorer.begin(prepare(restorer, plan, plan.work().get(), lock), lock);
+                } catch (OperatorException failed) {
+                    throw stops ? unfinished(failed) : failed;
+                }
             }
             try {
                 report =
@@ -670,6 +683,7 @@ public final class InPlaceService implements Closeable {
                 plan.revision(),
                 plan.servedRevision(),
                 plan.members().size(),
+                verified.voters(),
                 verified.keys(),
                 verified.matchesSnapshot(),
                 saved,
@@ -812,7 +826,8 @@ public final class InPlaceService implements Closeable {
                         .filter(line ->
                                 line.matches("(quorate (member logs|host check)|ssh|sudo) .*"));
         return failed.withUnchanged(
-                        "The restore has not finished. The data from before it was not deleted.")
+                        "The restore has not finished, so the cluster may be stopped, and no"
+                                + " backups are taken. The data from before it was not deleted.")
                 .withRemedy(
                         Stream.concat(
                                         advice,

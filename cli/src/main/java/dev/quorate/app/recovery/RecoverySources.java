@@ -72,14 +72,13 @@ record RecoverySources(
                 sources.addAll(on(host));
             }
         }
-        var unmarked = ControlPlane.unmarked(cluster.record());
+        var known = ControlPlane.known(cluster.record());
         for (var node : nodes) {
             var etcd = node.etcd();
             Copier copier =
                     target ->
                             node.shell()
-                                    .copyData(
-                                            etcd.dataDir(), state.incarnation(), unmarked, target);
+                                    .copyData(etcd.dataDir(), state.incarnation(), known, target);
             sources.add(
                     attempt(
                             etcd.member(),

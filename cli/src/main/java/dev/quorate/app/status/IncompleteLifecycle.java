@@ -1,11 +1,14 @@
 package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 
 import java.io.IOException;
@@ -19,6 +22,20 @@ public final class IncompleteLifecycle {
     public static Optional<Refuse> of(Cluster cluster) throws IOException {
         var bootstrap = unfinishedBootstrap(cluster);
         return bootstrap.isPresent() ? bootstrap : unfinishedDestroy(cluster);
+    }
+
+    /// Refuses during an unfinished in-place restore. The record already names the new incarnation,
+    /// but the members that respond may still have the old data.
+    public static void requireNotRestoring(ClusterRecord record) {
+        if (record.state() == State.RESTORING) {
+            var refuse = ClusterContext.unfinishedRestore(record);
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    refuse.code(),
+                    refuse.problem(),
+                    "Nothing was changed.",
+                    refuse.remedy());
+        }
     }
 
     /// Detects an unfinished creation or restore. The members have no data yet, or only unverified

@@ -2,6 +2,7 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.ExitCode;
 
@@ -34,6 +35,7 @@ public final class BackupNowCommand extends RepositoryCommand {
                                 "No backup was created unless the upload completed. Existing"
                                         + " backups are unchanged.");
                 var scope = openForWriting()) {
+            IncompleteLifecycle.requireNotRestoring(scope.cluster().orElseThrow().record());
             var service = new BackupService(app(), scope);
             var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();

@@ -31,7 +31,7 @@ public final class ClusterForgetCommand extends ChangeCommand {
     @Mixin private ClusterOption option;
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         var service = new AdoptionService(app());
         try (var cluster = app().open(option.or(name).required())) {

@@ -178,8 +178,15 @@ final class InPlaceFlow {
                 result.matchesSource()
                         ? field(
                                 "Verified",
-                                "every member matches the source (%s)"
-                                        .formatted(Text.count(result.keys(), "key")))
+                                "%s the source (%s)"
+                                        .formatted(
+                                                result.verifiedMembers() == result.members()
+                                                        ? "every member matches"
+                                                        : "%d/%d members responded and match"
+                                                                .formatted(
+                                                                        result.verifiedMembers(),
+                                                                        result.members()),
+                                                Text.count(result.keys(), "key")))
                         : "warning: the members match each other, but cannot be compared with the"
                                 + " source: the cluster was compacted after the restore");
         terminal.next(

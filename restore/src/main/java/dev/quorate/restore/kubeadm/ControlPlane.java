@@ -5,11 +5,13 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.ssh.KubeadmNode;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
@@ -17,12 +19,18 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The nodes of a kubeadm cluster with stacked etcd, as their manifests describe them. Reading them
 /// does not need etcd.
@@ -37,17 +45,26 @@ public record ControlPlane(List<Node> nodes) {
             return shell.host().name();
         }
 
+        private boolean hasAddress(String address) {
+            return shell.host().address().equals(address)
+                    || etcd.peerUrl().contains("//" + address + ":");
+        }
+
         /// Returns the incarnation of the member's data, or an empty string if there is no data.
         public String incarnation(ClusterRecord record) throws IOException, InterruptedException {
-            return shell.incarnation(etcd.dataDir(), unmarked(record));
+            return shell.incarnation(etcd.dataDir(), known(record));
         }
     }
 
-    /// Returns the incarnation of data that Quorate did not restore.
-    public static String unmarked(ClusterRecord record) {
-        return record.state() == ClusterRecord.State.RESTORING
-                ? record.inPlace().orElseThrow().previous().incarnation()
-                : record.incarnation();
+    /// Returns the cluster's incarnations in the form that [KubeadmNode] takes.
+    public static String known(ClusterRecord record) {
+        var unmarked =
+                record.state() == ClusterRecord.State.RESTORING
+                        ? record.inPlace().orElseThrow().previous().incarnation()
+                        : record.incarnation();
+        return Stream.concat(
+                        Stream.of(unmarked, record.incarnation()), record.superseded().stream())
+                .collect(Collectors.joining(" "));
     }
 
     /// Reads the manifests of every node in the spec.
@@ -66,9 +83,35 @@ public record ControlPlane(List<Node> nodes) {
         var nodes = new ArrayList<Node>();
         for (var host : external.hosts()) {
             var shell = new KubeadmNode(host, stateRoot, cluster.name());
-            nodes.add(new Node(shell, check(host, shell.manifests())));
+            var etcd = check(host, shell.manifests());
+            if (!hasAny(shell.read(etcd.caFile()), external.caFile())) {
+                throw incomplete(
+                        cluster,
+                        "node %s belongs to another cluster: its etcd CA %s is not the CA in the spec"
+                                .formatted(host.name(), etcd.caFile()));
+            }
+            nodes.add(new Node(shell, etcd));
         }
         return new ControlPlane(List.copyOf(nodes));
+    }
+
+    /// The CA identifies a cluster. Its addresses, member names and etcd IDs do not, because two
+    /// clusters in separate networks can have the same ones.
+    private static boolean hasAny(String pem, Optional<Path> caFile) throws IOException {
+        var theirs = pem.replaceAll("\\s", "");
+        try {
+            for (var ca :
+                    caFile.isEmpty()
+                            ? List.<X509Certificate>of()
+                            : Tls.certificates(caFile.get())) {
+                if (theirs.contains(Base64.getEncoder().encodeToString(ca.getEncoded()))) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (CertificateEncodingException impossible) {
+            throw new IllegalStateException(impossible);
+        }
     }
 
     /// Requires exactly one manifest for each component, and returns etcd's.
@@ -131,9 +174,24 @@ public record ControlPlane(List<Node> nodes) {
 
     /// Requires that the nodes are the members of the cluster: an omitted voter would keep its old
     /// data, and any other node may belong to another cluster.
-    public void requireMembers(Cluster cluster, ClusterView view) throws IOException {
+    ///
+    /// A first node that lost its data bootstraps a cluster of its own, with the same cluster ID.
+    /// The other members then vanish from the member list, but still have their data.
+    ///
+    /// @param formerAreOff whether the operator has confirmed that vanished members cannot return
+    public void requireMembers(Cluster cluster, ClusterView view, boolean formerAreOff)
+            throws IOException {
+        for (var former : cluster.knownMembers().former()) {
+            var address = URI.create(former.endpoint()).getHost();
+            if (!formerAreOff && nodes.stream().noneMatch(node -> node.hasAddress(address))) {
+                throw incomplete(
+                        cluster,
+                        "no host in the spec runs the member at %s, which vanished from the member list and may still have its data; if it is gone for good, add --override unreachable-hosts --reason lost"
+                                .formatted(former.endpoint()));
+            }
+        }
         var members =
-                view.membership().isPresent()
+                view.membership().filter(Membership::confirmed).isPresent()
                         ? view.members().stream()
                                 .map(MemberView::member)
                                 .map(at -> new Member(at.name(), at.peerUrls(), at.learner()))
@@ -148,7 +206,8 @@ public record ControlPlane(List<Node> nodes) {
             }
         }
         for (var node : nodes) {
-            if (members.stream().noneMatch(member -> member.runsOn(node))) {
+            if (members.stream()
+                    .noneMatch(member -> member.runsOn(node) || member.wasJoinedBy(node))) {
                 throw incomplete(
                         cluster,
                         "etcd on node %s (%s) is not a known member of the cluster"
@@ -167,6 +226,11 @@ public record ControlPlane(List<Node> nodes) {
 
         boolean runsOn(Node node) {
             return peerUrls.contains(node.etcd().peerUrl());
+        }
+
+        boolean wasJoinedBy(Node node) {
+            return peerUrls.stream()
+                    .anyMatch(url -> node.etcd().initialCluster().contains(name + "=" + url));
         }
     }
 

@@ -11,8 +11,16 @@ import java.util.regex.Pattern;
 ///
 /// @param peerUrl the value of `--initial-advertise-peer-urls`
 /// @param dataDir the data directory on the node
+/// @param caFile the file on the node with the CA of etcd's clients
+/// @param initialCluster the members when this one was added, as `name=url`
 public record EtcdManifest(
-        String text, String member, String peerUrl, String dataDir, EtcdVersion version) {
+        String text,
+        String member,
+        String peerUrl,
+        String dataDir,
+        String caFile,
+        List<String> initialCluster,
+        EtcdVersion version) {
     private static final Pattern TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
     private static final Pattern CLUSTER =
             Pattern.compile("(?m)^( *- +)[\"']?--initial-cluster=.*(\\R)");
@@ -31,6 +39,8 @@ public record EtcdManifest(
         var tag = TAG.matcher(pod.image());
         var version =
                 tag.find() ? EtcdVersion.reported(tag.group(1)) : Optional.<EtcdVersion>empty();
+        var ca = required(pod, "trusted-ca-file");
+        var directory = ca.substring(0, Math.max(0, ca.lastIndexOf('/')));
         var manifest =
                 new EtcdManifest(
                         text,
@@ -38,8 +48,15 @@ public record EtcdManifest(
                         required(pod, "initial-advertise-peer-urls"),
                         pod.hostPath(required(pod, "data-dir"))
                                 .orElseThrow(() -> unusable("mounts no hostPath at --data-dir")),
+                        pod.hostPath(directory).orElse(directory)
+                                + ca.substring(directory.length()),
+                        List.of(required(pod, "initial-cluster").split(",")),
                         version.orElseThrow(
                                 () -> unusable("has no etcd version in its image tag")));
+        // The name becomes part of file names on this machine.
+        if (!manifest.member().matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
+            throw unusable("has an unusable --name");
+        }
         if (manifest.peerUrl().contains(",")) {
             throw unusable("has more than one peer URL");
         }

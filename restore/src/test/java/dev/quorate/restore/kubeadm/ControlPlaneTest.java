@@ -41,12 +41,13 @@ class ControlPlaneTest {
                 # - --initial-cluster=old
                 - --initial-cluster-token=first
                 - --name=cp1
+                - --trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt
                 image: registry.example.com:5000/etcd:3.5.21-0
                 volumeMounts:
                 - {mountPath: /etc/kubernetes/pki/etcd, name: etcd-certs}
                 - {mountPath: /var/lib/etcd, name: etcd-data}
               volumes:
-              - {hostPath: {path: /etc/kubernetes/pki/etcd}, name: etcd-certs}
+              - {hostPath: {path: /pki}, name: etcd-certs}
               - {hostPath: {path: /mnt/etcd}, name: etcd-data}
             """;
 
@@ -85,6 +86,8 @@ class ControlPlaneTest {
                                 "cp1",
                                 "https://192.0.2.11:2380",
                                 "/mnt/etcd",
+                                "/pki/ca.crt",
+                                List.of("cp1=https://192.0.2.11:2380"),
                                 new EtcdVersion(3, 5, 21)));
     }
 
@@ -108,6 +111,7 @@ class ControlPlaneTest {
     @ParameterizedTest
     @CsvSource({
         "--name=cp1, --debug, has no --name",
+        "--name=cp1, --name=../x, has an unusable --name",
         "--name=cp1, --wal-dir=/wal, has --wal-dir",
         "--initial-cluster-token=first, --force-new-cluster, has --force-new-cluster",
         "--initial-cluster=cp1, --discovery=cp1, has no --initial-cluster",

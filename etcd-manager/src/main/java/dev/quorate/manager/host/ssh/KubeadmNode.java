@@ -23,8 +23,8 @@ import java.util.TreeMap;
 /// Reads and changes the static pods and etcd's data on a kubeadm control plane node, by running
 /// the functions of `kubeadm.sh`. Every call can be repeated.
 ///
-/// `data` is etcd's data directory on the node. `unmarked` is the incarnation of data that Quorate
-/// did not restore.
+/// `data` is etcd's data directory on the node. `known` lists the cluster's incarnations, separated
+/// by spaces. The first is that of data which was not restored as one of them.
 public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     /// The directory from which the kubelet runs static pods.
     public static final String MANIFESTS = "/etc/kubernetes/manifests";
@@ -51,9 +51,12 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     }
 
     /// Returns the incarnation of the member's data, or an empty string if there is no data.
-    public String incarnation(String data, String unmarked)
-            throws IOException, InterruptedException {
-        return call("inspect " + data, "incarnation", data, unmarked);
+    public String incarnation(String data, String known) throws IOException, InterruptedException {
+        return call("inspect " + data, "incarnation", data, known);
+    }
+
+    public String read(String file) throws IOException, InterruptedException {
+        return call("read " + file, "read_file", file);
     }
 
     public long freeBytes(String data) throws IOException, InterruptedException {
@@ -92,9 +95,9 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     }
 
     /// Quarantines the member's data and puts the staged data in its place.
-    public void swap(String data, String incarnation, String unmarked)
+    public void swap(String data, String incarnation, String known)
             throws IOException, InterruptedException {
-        call("install the restored data", "swap", data, incarnation, unmarked);
+        call("install the restored data", "swap", data, incarnation, known);
     }
 
     /// Gives the kubelet this manifest for etcd, and does not wait.
@@ -113,11 +116,11 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     }
 
     /// Downloads the `member` directory of an incarnation, whether in use or quarantined.
-    public void copyData(String data, String incarnation, String unmarked, Path target)
+    public void copyData(String data, String incarnation, String known, Path target)
             throws IOException, InterruptedException {
         var archive = target.resolveSibling(target.getFileName() + ".tar.gz");
         try {
-            var call = List.of("copy_data", data, incarnation, unmarked);
+            var call = List.of("copy_data", data, incarnation, known);
             run("copy the data", call, _ -> {}, COPY_MAX, Optional.of(archive));
             Download.unpack(archive, target);
         } finally {

@@ -31,9 +31,19 @@ list_manifests() {
     done
 }
 
-# incarnation DATA UNMARKED. Prints the incarnation that the member's data belongs to. Only restored data is marked.
+read_file() {
+    head -c 1000000 "$1"
+}
+
+# incarnation DATA KNOWN. Prints the incarnation that the member's data belongs to. Only restored data is marked, and
+# data without a known mark belongs to the first incarnation in the list.
 incarnation() {
-    [ ! -d "$1/member" ] || cat "$1/member/quorate-incarnation" 2>/dev/null || echo "$2"
+    [ -d "$1/member" ] || return 0
+    mark=$(cat "$1/member/quorate-incarnation" 2>/dev/null) || mark=
+    case " $2 " in
+        *" $mark "*) echo "$mark" ;;
+        *) echo "${2%% *}" ;;
+    esac
 }
 
 # free_bytes DATA
@@ -43,9 +53,13 @@ free_bytes() {
     echo $(($(stat -f -c '%a * %S' "$existing/")))
 }
 
-# discard DATA
+# discard DATA. A partly deleted directory must not count as staged.
 discard() {
     lock
+    rm -rf "$1"/quorate-staged-*.partial
+    for staged in "$1"/quorate-staged-*; do
+        [ ! -e "$staged" ] || { mv -T "$staged" "$staged.partial" && sync "$1"; }
+    done
     rm -rf "$1"/quorate-staged-*
 }
 
@@ -120,6 +134,11 @@ end_processes() {
 stop_api() {
     lock
     remove_pods kube-apiserver kube-controller-manager kube-scheduler
+    # A kubelet can run for months with a configuration that it cannot start with, such as an expired certificate.
+    started=$(systemctl show -p MainPID --value kubelet.service)
+    sleep 3
+    [ "$started" != 0 ] && [ "$started" = "$(systemctl show -p MainPID --value kubelet.service)" ] ||
+        fail "kubelet.service exits after a restart, so it could not start the control plane again"
     end_processes KILL api_processes
 }
 
@@ -130,7 +149,7 @@ stop_etcd() {
     end_processes TERM etcd_processes "$1"
 }
 
-# swap DATA INCARNATION UNMARKED
+# swap DATA INCARNATION KNOWN
 swap() {
     lock
     old=$(incarnation "$1" "$3")
@@ -183,7 +202,7 @@ readiness() {
         echo "${said:-kubectl failed}" | tail -n 1
 }
 
-# copy_data DATA INCARNATION UNMARKED. tar exits with 1 if a running etcd changes a file. The log is copied last,
+# copy_data DATA INCARNATION KNOWN. tar exits with 1 if a running etcd changes a file. The log is copied last,
 # because etcd does not start on a database that is ahead of it.
 copy_data() {
     source=$1/quarantine-$2
