@@ -155,7 +155,9 @@ public final class Conditions {
         var message =
                 state == State.DESTROYING
                         ? "cluster destruction has not finished"
-                        : "cluster creation or restore has not finished";
+                        : state == State.RESTORING
+                                ? "the in-place restore has not finished"
+                                : "cluster creation or restore has not finished";
         return Optional.of(Condition.of(Type.LIFECYCLE_INCOMPLETE, message))
                 .filter(_ -> state != State.ACTIVE && state != State.DESTROYED);
     }
