@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
@@ -39,7 +40,9 @@ final class KubeRestoreBench {
     public static void main(String[] arguments) throws Exception {
         var directory = Path.of(arguments[0]);
         int mebibytes = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 1024;
-        var quorate = Quorate.forTheClass();
+        // Tests turn off the daemon's optimizing compiler, without which hashing 1 GiB takes
+        // minutes.
+        var quorate = Quorate.forTheClass(Map.of("QUORATE_JAVA_OPTS", ""));
         try (var plane = ControlPlane.start(directory)) {
             fill(plane, mebibytes);
             plane.kubectl("create", "namespace", "shop");
