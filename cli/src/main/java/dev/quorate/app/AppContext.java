@@ -15,7 +15,7 @@ import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import org.jspecify.annotations.Nullable;
 

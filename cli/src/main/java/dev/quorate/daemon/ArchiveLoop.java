@@ -12,8 +12,8 @@ import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.FileStamp;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +40,7 @@ final class ArchiveLoop implements Runnable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(25);
 
     private final AutomationService automation;
-    private final FileClusterState state;
+    private final StoredClusterState state;
     private final ArchivingService archiving;
     private final ChangeListener listener;
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -54,7 +54,7 @@ final class ArchiveLoop implements Runnable {
     /// Whether archiving was suspended, as for a restore, which makes its last problem obsolete.
     private boolean suspended;
 
-    ArchiveLoop(AutomationService automation, FileClusterState state, ChangeListener listener) {
+    ArchiveLoop(AutomationService automation, StoredClusterState state, ChangeListener listener) {
         this.listener = listener;
         this.automation = automation;
         this.state = state;
@@ -110,7 +110,7 @@ final class ArchiveLoop implements Runnable {
         }
     }
 
-    private void archive(Cluster cluster, FlushSettings flush, List<FileStamp> stamp)
+    private void archive(Cluster cluster, FlushSettings flush, List<StateStamp> stamp)
             throws IOException, InterruptedException {
         var previous = ArchiverHeartbeat.read(state).filter(_ -> !suspended);
         suspended = false;
@@ -156,7 +156,7 @@ final class ArchiveLoop implements Runnable {
     }
 
     /// Writes heartbeats until the archiver exits, a stop is requested or the spec changes.
-    private void supervise(Cluster cluster, Session session, Thread thread, List<FileStamp> stamp)
+    private void supervise(Cluster cluster, Session session, Thread thread, List<StateStamp> stamp)
             throws IOException, InterruptedException {
         var gapsScanned = -1;
         while (thread.isAlive() && !automation.watch().stopping() && stamp.equals(state.stamp())) {

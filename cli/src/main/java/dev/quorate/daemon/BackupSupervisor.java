@@ -6,7 +6,7 @@ import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.daemon.metrics.ClusterCollector;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +41,7 @@ final class BackupSupervisor implements AutoCloseable {
     }
 
     /// Starts the archiver, the store probe, the activity recorders and the schedules of a cluster.
-    void start(FileClusterState cluster, ClusterCollector collector) {
+    void start(StoredClusterState cluster, ClusterCollector collector) {
         var name = cluster.name();
         var activity = new ActivityRecorder(cluster, automation.clock());
         monitoring.put(
@@ -79,7 +79,7 @@ final class BackupSupervisor implements AutoCloseable {
     }
 
     /// Starts only the archive loop. A destroyed cluster may still have segments to upload.
-    void archive(FileClusterState cluster) {
+    void archive(StoredClusterState cluster) {
         archive(cluster.name(), cluster, ChangeListener.NONE);
     }
 
@@ -101,7 +101,7 @@ final class BackupSupervisor implements AutoCloseable {
         }
     }
 
-    private void archive(String key, FileClusterState cluster, ChangeListener listener) {
+    private void archive(String key, StoredClusterState cluster, ChangeListener listener) {
         var loop = new ArchiveLoop(automation, cluster, listener);
         archiving.put(
                 key,

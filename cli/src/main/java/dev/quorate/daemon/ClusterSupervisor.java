@@ -10,9 +10,9 @@ import dev.quorate.daemon.metrics.ClusterCollector;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.FileStamp;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +55,7 @@ final class ClusterSupervisor implements AutoCloseable {
     private final HeartbeatSender heartbeat = new HeartbeatSender(System::nanoTime);
     private final PeriodicTask heartbeats;
     private final Map<String, Running> running = new HashMap<>();
-    private final Map<String, FileStamp> stamps = new HashMap<>();
+    private final Map<String, StateStamp> stamps = new HashMap<>();
 
     /// The last read error of each cluster, so that a persistent error is logged only once.
     private final Map<String, String> problems = new HashMap<>();
@@ -217,7 +217,7 @@ final class ClusterSupervisor implements AutoCloseable {
         stamps.put(name, stamp);
     }
 
-    private void start(FileClusterState state, String uid) throws IOException {
+    private void start(StoredClusterState state, String uid) throws IOException {
         var name = state.name();
         var conditions = new ConditionMonitor(state, ConditionMonitor::log);
         var collector = metrics.register(state);

@@ -2,7 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 final class ConditionMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionMonitor.class);
 
-    private final FileClusterState state;
+    private final StoredClusterState state;
     private final Consumer<Transition> listener;
     private List<Condition> active;
     private List<Condition> stored;
@@ -28,7 +28,7 @@ final class ConditionMonitor {
     /// The beginning or the end of a condition.
     record Transition(String cluster, Condition condition, boolean ended) {}
 
-    ConditionMonitor(FileClusterState state, Consumer<Transition> listener) throws IOException {
+    ConditionMonitor(StoredClusterState state, Consumer<Transition> listener) throws IOException {
         this.state = state;
         this.listener = listener;
         this.active = ActiveConditions.read(state);

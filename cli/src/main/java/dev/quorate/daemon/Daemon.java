@@ -8,7 +8,7 @@ import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -7,8 +7,8 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleDecision;
 import dev.quorate.backup.schedule.ScheduleRecords;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.FileStamp;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,7 +38,7 @@ final class JobDispatcher implements AutoCloseable {
     private final AutomationService automation;
     private final InstantSource clock;
     private final AtomicReference<@Nullable JobScheduler> started = new AtomicReference<>();
-    private final Map<String, List<FileStamp>> stamps = new ConcurrentHashMap<>();
+    private final Map<String, List<StateStamp>> stamps = new ConcurrentHashMap<>();
 
     /// The last read error of each cluster, so that a persistent error is logged only once.
     private final Map<String, String> problems = new ConcurrentHashMap<>();
@@ -72,7 +72,7 @@ final class JobDispatcher implements AutoCloseable {
     }
 
     /// Starts scheduling the jobs of a cluster.
-    void add(FileClusterState cluster) {
+    void add(StoredClusterState cluster) {
         stamps.put(cluster.name(), List.of());
         update(cluster.name());
     }
@@ -127,7 +127,7 @@ final class JobDispatcher implements AutoCloseable {
     /// Sets or cancels the timer of a job.
     ///
     /// @param delay the wait before a job that is already due
-    private void set(FileClusterState state, JobType kind, Duration delay) throws IOException {
+    private void set(StoredClusterState state, JobType kind, Duration delay) throws IOException {
         var now = clock.instant();
         var nextRun =
                 automation.schedule(state, kind).flatMap(schedule -> nextRun(schedule, now, delay));
@@ -183,7 +183,7 @@ final class JobDispatcher implements AutoCloseable {
         throw new IllegalArgumentException("unknown job type: " + job + job);
     }
 
-    private void run(FileClusterState state, JobType kind)
+    private void run(StoredClusterState state, JobType kind)
             throws IOException, InterruptedException {
         automation.watch().check();
         try (var cluster = automation.open(state)) {

@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.Tls;
-import dev.quorate.manager.state.file.FileStamp;
+import dev.quorate.manager.state.StateStamp;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +23,7 @@ public final class ServerCertificate {
 
     private final Path certificate;
     private final Path key;
-    private List<FileStamp> stamps = List.of();
+    private List<StateStamp> stamps = List.of();
     private volatile Loaded loaded;
 
     private record Loaded(X509Certificate leaf, SSLSocketFactory sockets) {}
@@ -66,7 +66,7 @@ public final class ServerCertificate {
 
     synchronized SSLSocketFactory sockets() {
         try {
-            var current = List.of(FileStamp.of(certificate), FileStamp.of(key));
+            var current = List.of(StateStamp.of(certificate), StateStamp.of(key));
             if (!current.equals(stamps)) {
                 stamps = current;
                 loaded = load();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class ConditionMonitorTest {
     private static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
 
     private final List<String> reported = new ArrayList<>();
-    private FileClusterState state;
+    private StoredClusterState state;
 
     @BeforeEach
     void createState(@TempDir Path directory) throws IOException {

@@ -10,8 +10,8 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,7 +38,7 @@ class JobDispatcherTest {
     @TempDir Path directory;
 
     private StateDirectory home;
-    private FileClusterState cluster;
+    private StoredClusterState cluster;
 
     /// Creates a cluster with hourly snapshots, none of which has been taken yet.
     @BeforeEach

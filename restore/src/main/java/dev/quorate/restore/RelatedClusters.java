@@ -5,8 +5,8 @@ import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import org.slf4j.Logger;
@@ -21,7 +21,7 @@ import java.util.Set;
 
 /// A cluster and all clusters, running or destroyed, that are linked to it by restores. The same
 /// clients may have used any of them.
-public record RelatedClusters(List<FileClusterState> clusters) {
+public record RelatedClusters(List<StoredClusterState> clusters) {
     private static final Logger LOG = LoggerFactory.getLogger(RelatedClusters.class);
 
     public RelatedClusters {
@@ -33,7 +33,7 @@ public record RelatedClusters(List<FileClusterState> clusters) {
     /// @param cluster the cluster name, which need not exist in the state directory
     public static RelatedClusters of(StateDirectory stateDirectory, String cluster)
             throws IOException {
-        var known = new ArrayList<FileClusterState>();
+        var known = new ArrayList<StoredClusterState>();
         for (var name : stateDirectory.clusters()) {
             stateDirectory.cluster(name).ifPresent(known::add);
             known.addAll(stateDirectory.retired(name));
@@ -48,7 +48,7 @@ public record RelatedClusters(List<FileClusterState> clusters) {
     }
 
     /// Skips an unreadable record, so that it does not block the restore of other clusters.
-    private static Optional<LineageOrigin> origin(FileClusterState cluster) {
+    private static Optional<LineageOrigin> origin(StoredClusterState cluster) {
         try {
             return LineageOrigin.parse(cluster.record().origin());
         } catch (OperatorException | IOException unreadable) {

@@ -1,8 +1,8 @@
 package dev.quorate.restore;
 
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.ArchivedLeases;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -111,21 +111,19 @@ public record RestoreCheckpoint(
     }
 
     /// Reads the checkpoint; empty if the restore has not written one yet.
-    public static Optional<RestoreCheckpoint> read(FileClusterState state) throws IOException {
+    public static Optional<RestoreCheckpoint> read(StoredClusterState state) throws IOException {
         return file(state)
                 .read(
                         "restore the file from a copy, or destroy the unfinished cluster and"
                                 + " restore again");
     }
 
-    void write(FileClusterState state) throws IOException {
+    void write(StoredClusterState state) throws IOException {
 
-        file(state).createDirectory().write(this);
+        file(state).write(this);
     }
 
-    private static RecordFile<RestoreCheckpoint> file(FileClusterState state) {
-        return new RecordFile<>(
-                state.directory().resolve("records").resolve("restore.json"),
-                RestoreCheckpoint.class);
+    private static StateRecord<RestoreCheckpoint> file(StoredClusterState state) {
+        return state.record("restore.json", RestoreCheckpoint.class);
     }
 }

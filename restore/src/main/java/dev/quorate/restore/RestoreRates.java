@@ -3,7 +3,7 @@ package dev.quorate.restore;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.restore.plan.RestoreChain;
 
 import org.slf4j.Logger;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -45,7 +45,7 @@ class RestoreCheckpointTest {
 
     @Test
     void isStoredWithTheNewCluster() throws Exception {
-        var home = new FileClusterState(root);
+        var home = new StoredClusterState(root);
         var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
 
         assertThat(RestoreCheckpoint.read(home)).isEmpty();
@@ -61,7 +61,7 @@ class RestoreCheckpointTest {
     /// After a merge with later segments, the archive may report different leases.
     @Test
     void storesLeasesForResuming() throws Exception {
-        var home = new FileClusterState(root);
+        var home = new StoredClusterState(root);
         var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
         var found = new ArchivedLeases(Map.of(7L, 60L, -8L, 90L), Set.of(-8L));
 

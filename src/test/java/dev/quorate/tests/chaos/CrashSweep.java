@@ -7,7 +7,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.install.EtcdReleases;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.chaos.CrashingClock.SimulatedCrash;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;

@@ -55,9 +55,9 @@ class StoredFormatsTest {
                     "manager.state.LockManager$Holder",
                     "manager.state.LockManager$Role",
                     "manager.state.ReconcileStatus",
-                    "manager.state.file.FileClusterState$Conditions",
-                    "manager.state.file.FileClusterState$Indexes",
-                    "manager.state.file.StateDirectory$Identity",
+                    "manager.state.directory.StoredClusterState$Conditions",
+                    "manager.state.directory.StoredClusterState$Indexes",
+                    "manager.state.ManagerIdentity",
                     "restore.RestoreCheckpoint",
                     "restore.RestoreRates",
                     "restore.drill.LatestDrill");

@@ -7,7 +7,7 @@ import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.activity.RecoveryTimeline.Coverage;
 import dev.quorate.app.activity.RecoveryTimeline.Snapshot;
 import dev.quorate.app.activity.StoreListing;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.InProcessCli;
 
 import java.io.IOException;

@@ -8,7 +8,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.S3Server;

@@ -3,7 +3,7 @@ package dev.quorate.tests.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.Disk;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;

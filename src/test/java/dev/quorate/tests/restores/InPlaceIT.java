@@ -7,8 +7,8 @@ import dev.quorate.app.status.DataComparison;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
@@ -385,7 +385,7 @@ class InPlaceIT {
         return "restore run -c dev --in-place --confirm dev --from-file " + file;
     }
 
-    private FileClusterState state() throws Exception {
+    private StoredClusterState state() throws Exception {
         return StateDirectory.open(quorate.home()).cluster("dev").orElseThrow();
     }
 

@@ -18,7 +18,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.rebuild.RestoreSource;

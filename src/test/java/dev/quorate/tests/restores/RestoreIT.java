@@ -7,7 +7,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;

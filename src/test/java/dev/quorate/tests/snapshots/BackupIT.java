@@ -9,7 +9,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.FaultyProxy;

@@ -3,7 +3,7 @@ package dev.quorate.backup.archiver;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +29,7 @@ public final class PendingBaseSnapshot {
     public record Due(LineageId lineage, long kept, long start, String reason) {}
 
     /// Returns the pending base snapshot of a cluster, if any.
-    public static Optional<Due> due(FileClusterState state) throws IOException {
+    public static Optional<Due> due(StoredClusterState state) throws IOException {
         return new PendingBaseSnapshot(SpoolState.directory(state)).due();
     }
 

@@ -33,7 +33,7 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -107,7 +107,7 @@ public final class ChangeLog {
     /// Returns a copy that caches segment footers in the cluster's state directory, so that later
     /// catalogs fetch only new footers. Caching is skipped if this process should not write there,
     /// because the daemon could not read the file.
-    public ChangeLog cachedIn(FileClusterState state) {
+    public ChangeLog cachedIn(StoredClusterState state) {
         return state.writable()
                 ? cachedIn(state.directory().resolve("records").resolve("segments"))
                 : this;

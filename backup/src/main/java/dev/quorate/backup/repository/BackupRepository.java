@@ -38,7 +38,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -142,13 +142,13 @@ public final class BackupRepository {
     ///
     /// @param recipients at least one
     /// @return a warning if the stored escrow may be out of date
-    public Optional<String> updateEscrow(FileClusterState state, AgeRecipients recipients)
+    public Optional<String> updateEscrow(StoredClusterState state, AgeRecipients recipients)
             throws IOException, InterruptedException {
         return new Escrow(store, layout).update(state, recipients);
     }
 
     /// Reports `escrow.age` if it differs from the last upload from this state directory.
-    public Optional<Unreadable> foreignEscrow(FileClusterState state) throws IOException {
+    public Optional<Unreadable> foreignEscrow(StoredClusterState state) throws IOException {
         return new Escrow(store, layout).foreign(state);
     }
 

@@ -17,7 +17,7 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
@@ -62,11 +62,11 @@ final class Escrow {
     /// @param content the digest of the plaintext and the recipients
     /// @param encrypted the digest of the encrypted object
     private record LastUpload(String content, ContentDigest encrypted) {
-        private static Path file(FileClusterState state) {
+        private static Path file(StoredClusterState state) {
             return state.directory().resolve("escrow.sha256");
         }
 
-        static Optional<LastUpload> read(FileClusterState state) throws IOException {
+        static Optional<LastUpload> read(StoredClusterState state) throws IOException {
             try {
                 var lines = Files.readString(file(state), StandardCharsets.ISO_8859_1).lines();
                 var parts = lines.toList();
@@ -82,12 +82,12 @@ final class Escrow {
             }
         }
 
-        void write(FileClusterState state) throws IOException {
+        void write(StoredClusterState state) throws IOException {
             var text = "%s\n%s\n%d\n".formatted(content, encrypted.sha256(), encrypted.bytes());
             DurableFiles.replace(file(state), text.getBytes(StandardCharsets.ISO_8859_1));
         }
 
-        static void clear(FileClusterState state) throws IOException {
+        static void clear(StoredClusterState state) throws IOException {
             DurableFiles.replace(file(state), new byte[0]);
         }
     }
@@ -97,7 +97,7 @@ final class Escrow {
     /// because it may hold the last copy.
     ///
     /// @return a warning if the stored escrow may be out of date
-    Optional<String> update(FileClusterState state, AgeRecipients recipients)
+    Optional<String> update(StoredClusterState state, AgeRecipients recipients)
             throws IOException, InterruptedException {
         var content = tar(state);
         var digest = digest(content, recipients);
@@ -137,7 +137,7 @@ final class Escrow {
 
     /// Reports the stored escrow if it differs from the last upload. A missing escrow is not
     /// reported, because the next backup uploads it again.
-    Optional<Unreadable> foreign(FileClusterState state) throws IOException {
+    Optional<Unreadable> foreign(StoredClusterState state) throws IOException {
         var last = LastUpload.read(state);
         if (last.isEmpty()
                 || storeMatches(last.get().encrypted())
@@ -181,10 +181,10 @@ final class Escrow {
         return HexFormat.of().formatHex(digest.digest());
     }
 
-    private static byte[] tar(FileClusterState cluster) throws IOException {
+    private static byte[] tar(StoredClusterState cluster) throws IOException {
         var bytes = new ByteArrayOutputStream();
         var tar = new TarArchiveOutputStream(bytes, "UTF-8");
-        add(tar, new TarArchiveEntry(FileClusterState.MANAGER), cluster.manager());
+        add(tar, new TarArchiveEntry(StoredClusterState.MANAGER), cluster.manager());
         var state = cluster.directory();
         for (var file : files(state)) {
             var name = state.relativize(file).toString();

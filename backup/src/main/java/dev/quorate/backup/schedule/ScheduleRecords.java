@@ -1,13 +1,12 @@
 package dev.quorate.backup.schedule;
 
-import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.json.RecordLog;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.FileStamp;
+import dev.quorate.manager.state.RecordLog;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +15,7 @@ import java.util.TreeMap;
 
 /// Stores a cluster's schedule state in `records/`: the status of each schedule, the pauses, and a
 /// size-limited log of runs. Only the holder of a job's lock writes its status.
-public record ScheduleRecords(FileClusterState state) {
+public record ScheduleRecords(StoredClusterState state) {
 
     record Pauses(int format, Map<String, SchedulePause> pauses) {}
 
@@ -43,11 +42,11 @@ public record ScheduleRecords(FileClusterState state) {
     }
 
     ScheduleStatus status(JobType kind) throws IOException {
-        return read(statusFile(kind), ScheduleStatus.class).orElse(ScheduleStatus.NEW);
+        return read(statusFile(kind)).orElse(ScheduleStatus.NEW);
     }
 
     void write(JobType kind, ScheduleStatus status) throws IOException {
-        new RecordFile<>(statusFile(kind), ScheduleStatus.class).createDirectory().write(status);
+        statusFile(kind).write(status);
     }
 
     SchedulePause pauseState(JobType kind) throws IOException {
@@ -58,20 +57,20 @@ public record ScheduleRecords(FileClusterState state) {
     public void write(JobType kind, SchedulePause pauseState) throws IOException {
         var pauses = new TreeMap<>(pauses());
         pauses.put(kind.text(), pauseState);
-        new RecordFile<>(pausesFile(), Pauses.class).createDirectory().write(new Pauses(1, pauses));
+        pausesFile().write(new Pauses(1, pauses));
     }
 
     private Map<String, SchedulePause> pauses() throws IOException {
-        return read(pausesFile(), Pauses.class).map(Pauses::pauses).orElse(Map.of());
+        return read(pausesFile()).map(Pauses::pauses).orElse(Map.of());
     }
 
     /// Returns stamps that change whenever a file that affects scheduling changes.
-    public List<FileStamp> stamp() throws IOException {
+    public List<StateStamp> stamp() throws IOException {
         var stamps = new ArrayList<>(state.stamp());
         for (var kind : JobType.values()) {
-            stamps.add(FileStamp.of(statusFile(kind)));
+            stamps.add(statusFile(kind).stamp());
         }
-        stamps.add(FileStamp.of(pausesFile()));
+        stamps.add(pausesFile().stamp());
         return stamps;
     }
 
@@ -86,23 +85,19 @@ public record ScheduleRecords(FileClusterState state) {
         return runLog().read();
     }
 
-    private static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
-        return new RecordFile<>(file, type).read("rm %s  # resets the schedule".formatted(file));
+    private static <T> Optional<T> read(StateRecord<T> file) throws IOException {
+        return file.read("rm %s  # resets the schedule".formatted(file.location()));
     }
 
-    private Path statusFile(JobType kind) {
-        return records().resolve("schedule-" + kind.text() + ".json");
+    private StateRecord<ScheduleStatus> statusFile(JobType kind) {
+        return state.record("schedule-" + kind.text() + ".json", ScheduleStatus.class);
     }
 
-    private Path pausesFile() {
-        return records().resolve("schedule-pauses.json");
+    private StateRecord<Pauses> pausesFile() {
+        return state.record("schedule-pauses.json", Pauses.class);
     }
 
     private RecordLog<JobRun> runLog() {
-        return new RecordLog<>(records().resolve("runs.jsonl"), JobRun.class);
-    }
-
-    private Path records() {
-        return state.directory().resolve("records");
+        return state.log("runs.jsonl", JobRun.class);
     }
 }

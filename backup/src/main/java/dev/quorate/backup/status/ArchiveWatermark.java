@@ -3,7 +3,7 @@ package dev.quorate.backup.status;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ public record ArchiveWatermark(int format, String lineage, long revision, String
     private static final int FORMAT = 1;
 
     /// Returns empty if nothing was archived from here or the file is corrupt.
-    public static Optional<ArchiveWatermark> read(FileClusterState state) throws IOException {
+    public static Optional<ArchiveWatermark> read(StoredClusterState state) throws IOException {
         return read(SpoolState.directory(state));
     }
 

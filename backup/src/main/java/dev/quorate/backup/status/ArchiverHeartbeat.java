@@ -2,8 +2,9 @@ package dev.quorate.backup.status;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.host.local.ProcessStart;
-import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -46,7 +47,7 @@ public record ArchiverHeartbeat(
             Set.of(ArchiverStatus.State.STARTING.text(), ArchiverStatus.State.SNAPSHOTTING.text());
 
     public static void write(
-            FileClusterState clusterState, ArchiverStatus status, String problem, Instant now)
+            StoredClusterState clusterState, ArchiverStatus status, String problem, Instant now)
             throws IOException {
         write(
                 clusterState,
@@ -68,7 +69,7 @@ public record ArchiverHeartbeat(
     }
 
     /// Records that the archiver could not start, preserving the last known progress.
-    public static void writeFailure(FileClusterState clusterState, String problem, Instant now)
+    public static void writeFailure(StoredClusterState clusterState, String problem, Instant now)
             throws IOException {
         var last = read(clusterState);
         write(
@@ -91,7 +92,7 @@ public record ArchiverHeartbeat(
     }
 
     /// Returns empty if no archiver has run here or the file is corrupt.
-    public static Optional<ArchiverHeartbeat> read(FileClusterState clusterState)
+    public static Optional<ArchiverHeartbeat> read(StoredClusterState clusterState)
             throws IOException {
         return file(clusterState).readIfValid();
     }
@@ -112,14 +113,12 @@ public record ArchiverHeartbeat(
         return NOT_WATCHING.contains(state) && !problem.isEmpty();
     }
 
-    private static void write(FileClusterState clusterState, ArchiverHeartbeat heartbeat)
+    private static void write(StoredClusterState clusterState, ArchiverHeartbeat heartbeat)
             throws IOException {
-        file(clusterState).createDirectory().writeWithoutSync(heartbeat);
+        file(clusterState).write(heartbeat, StateStore.Durability.NONE);
     }
 
-    private static RecordFile<ArchiverHeartbeat> file(FileClusterState clusterState) {
-        return new RecordFile<>(
-                clusterState.directory().resolve("records").resolve("archiver.json"),
-                ArchiverHeartbeat.class);
+    private static StateRecord<ArchiverHeartbeat> file(StoredClusterState clusterState) {
+        return clusterState.record("archiver.json", ArchiverHeartbeat.class);
     }
 }

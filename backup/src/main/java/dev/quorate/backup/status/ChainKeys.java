@@ -6,7 +6,7 @@ import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.SegmentEncryption;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +44,7 @@ public final class ChainKeys {
 
     /// Returns a lookup of the existing keys, regardless of the current recipients. It never
     /// creates a key, and returns [ChainKey#NONE] for a missing or unreadable one.
-    public static Function<LineageId, ChainKey> known(FileClusterState state) {
+    public static Function<LineageId, ChainKey> known(StoredClusterState state) {
         return lineage -> {
             try {
                 return key(Files.readAllLines(file(directory(state), lineage)));
@@ -93,7 +93,7 @@ public final class ChainKeys {
         }
     }
 
-    private static Path directory(FileClusterState state) {
+    private static Path directory(StoredClusterState state) {
         return state.directory().resolve("chains");
     }
 

@@ -1,9 +1,9 @@
 package dev.quorate.backup.status;
 
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.ClusterEvent;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -21,7 +21,7 @@ public record CurrentLineage(int format, String lineage, Instant since, Optional
     ///
     /// @return the message for the operator if the lineage changed
     public static Optional<String> update(
-            FileClusterState state, LineageId lineage, Instant now, String user)
+            StoredClusterState state, LineageId lineage, Instant now, String user)
             throws IOException {
         var before = read(state).map(CurrentLineage::lineage);
         if (before.filter(lineage.text()::equals).isPresent()) {
@@ -39,12 +39,12 @@ public record CurrentLineage(int format, String lineage, Instant since, Optional
         if (current.change().isPresent()) {
             state.append(ClusterEvent.of(now, "lineage", current.change().get(), user));
         }
-        file(state).createDirectory().write(current);
+        file(state).write(current);
         return current.change();
     }
 
     /// Returns empty if no backup was taken or the file is corrupt.
-    public static Optional<CurrentLineage> read(FileClusterState state) throws IOException {
+    public static Optional<CurrentLineage> read(StoredClusterState state) throws IOException {
         return file(state).readIfValid();
     }
 
@@ -60,8 +60,7 @@ public record CurrentLineage(int format, String lineage, Instant since, Optional
                                 old));
     }
 
-    private static RecordFile<CurrentLineage> file(FileClusterState state) {
-        return new RecordFile<>(
-                state.directory().resolve("records").resolve("lineage.json"), CurrentLineage.class);
+    private static StateRecord<CurrentLineage> file(StoredClusterState state) {
+        return state.record("lineage.json", CurrentLineage.class);
     }
 }

@@ -6,9 +6,9 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
-import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,7 +53,7 @@ public record LatestBackup(
 
     /// @param folder the backup's folder, relative to the store address
     public static void write(
-            FileClusterState state,
+            StoredClusterState state,
             Manifest manifest,
             Optional<VerificationRecord> verification,
             Duration took,
@@ -112,7 +112,7 @@ public record LatestBackup(
     }
 
     /// Returns the last backup that this manager uploaded to a store.
-    public static Optional<LatestBackup> in(FileClusterState state, StoreAddress address)
+    public static Optional<LatestBackup> in(StoredClusterState state, StoreAddress address)
             throws IOException {
         return read(state).stream()
                 .flatMap(LatestBackup::ofAllStores)
@@ -135,7 +135,7 @@ public record LatestBackup(
     }
 
     /// Returns empty if no backup was taken or the file is corrupt.
-    public static Optional<LatestBackup> read(FileClusterState state) throws IOException {
+    public static Optional<LatestBackup> read(StoredClusterState state) throws IOException {
         return file(state).readIfValid();
     }
 
@@ -143,7 +143,7 @@ public record LatestBackup(
     ///
     /// @throws OperatorException if the last backup went to this directory and the cluster's folder
     ///   no longer exists
-    public static void requireFolder(FileClusterState state, StoreAddress address)
+    public static void requireFolder(StoredClusterState state, StoreAddress address)
             throws IOException {
         if (!(address instanceof StoreAddress.Directory(var root))
                 || Files.isDirectory(root.resolve(state.name()))) {
@@ -167,9 +167,7 @@ public record LatestBackup(
         }
     }
 
-    private static RecordFile<LatestBackup> file(FileClusterState state) {
-        return new RecordFile<>(
-                state.directory().resolve("records").resolve("last-backup.json"),
-                LatestBackup.class);
+    private static StateRecord<LatestBackup> file(StoredClusterState state) {
+        return state.record("last-backup.json", LatestBackup.class);
     }
 }

@@ -8,8 +8,8 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -207,19 +207,17 @@ public record RepositorySummary(
                                         .toList()));
     }
 
-    public void write(FileClusterState state) throws IOException {
+    public void write(StoredClusterState state) throws IOException {
 
-        file(state).createDirectory().write(this);
+        file(state).write(this);
     }
 
     /// Returns empty if the repository was never read or the file is corrupt.
-    public static Optional<RepositorySummary> read(FileClusterState state) throws IOException {
+    public static Optional<RepositorySummary> read(StoredClusterState state) throws IOException {
         return file(state).readIfValid();
     }
 
-    private static RecordFile<RepositorySummary> file(FileClusterState state) {
-        return new RecordFile<>(
-                state.directory().resolve("records").resolve("store.json"),
-                RepositorySummary.class);
+    private static StateRecord<RepositorySummary> file(StoredClusterState state) {
+        return state.record("store.json", RepositorySummary.class);
     }
 }

@@ -1,6 +1,6 @@
 package dev.quorate.backup.status;
 
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -18,11 +18,11 @@ public record SpoolState(int segments, long bytes) {
     private static final String ENCRYPTED_SEGMENT = SEGMENT + ".age";
 
     /// Returns the spool directory of a cluster.
-    public static Path directory(FileClusterState state) {
+    public static Path directory(StoredClusterState state) {
         return state.directory().resolve("spool");
     }
 
-    public static SpoolState of(FileClusterState state) throws IOException {
+    public static SpoolState of(StoredClusterState state) throws IOException {
         var directory = directory(state);
         if (!Files.isDirectory(directory)) {
             return new SpoolState(0, 0);

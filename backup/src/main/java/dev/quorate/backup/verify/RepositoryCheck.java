@@ -21,7 +21,7 @@ import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.verify.BackupVerifier.Verdict;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -61,7 +61,7 @@ public final class RepositoryCheck {
     public record LocalState(
             HighWatermark watermark,
             Optional<Path> cursorFile,
-            Optional<FileClusterState> state,
+            Optional<StoredClusterState> state,
             Function<LineageId, ChainKey> chains,
             Optional<PendingBaseSnapshot.Due> pendingSnapshot) {
         public static final LocalState NONE = new LocalState(HighWatermark.NONE, Optional.empty());
@@ -71,7 +71,7 @@ public final class RepositoryCheck {
         }
 
         /// Reads the local state. Progress is saved only if the state directory is writable.
-        public static LocalState of(FileClusterState state, HighWatermark watermark)
+        public static LocalState of(StoredClusterState state, HighWatermark watermark)
                 throws IOException {
             // The last escrow was uploaded to the same store as the last backup.
             var elsewhere =

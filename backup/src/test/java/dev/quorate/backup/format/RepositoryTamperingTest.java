@@ -25,7 +25,7 @@ import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.RepositoryProblem;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

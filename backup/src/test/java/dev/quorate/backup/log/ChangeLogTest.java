@@ -21,7 +21,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -6,8 +6,8 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +29,7 @@ class EscrowTest {
 
     @TempDir private Path root;
 
-    private FileClusterState home() throws IOException {
+    private StoredClusterState home() throws IOException {
         var directory = StateDirectory.open(root.resolve("home")).newCluster("prod").directory();
         ClusterPki.create(
                 directory.resolve("pki"),
@@ -44,7 +44,7 @@ class EscrowTest {
         Files.writeString(directory.resolve("records/indexes.json"), "x".repeat(513));
         Files.writeString(directory.resolve("records/segments"), "a cache");
         Files.writeString(directory.resolve("scratch/large.db"), "not this");
-        var state = new FileClusterState(directory);
+        var state = new StoredClusterState(directory);
         state.write(
                 new ClusterRecord(
                         ClusterRecord.FORMAT,
@@ -161,7 +161,7 @@ class EscrowTest {
     }
 
     /// Detects an upload by comparing bytes, because encryption is randomized.
-    private static boolean replaces(BackupRepository backups, FileClusterState home, Path object)
+    private static boolean replaces(BackupRepository backups, StoredClusterState home, Path object)
             throws Exception {
         var before = Files.exists(object) ? Files.readAllBytes(object) : new byte[0];
         assertThat(backups.updateEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();

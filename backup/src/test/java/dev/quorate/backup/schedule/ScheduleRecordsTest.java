@@ -7,7 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,7 @@ class ScheduleRecordsTest {
     @BeforeEach
     void open() throws IOException {
         Files.createDirectories(directory.resolve("records"));
-        records = new ScheduleRecords(new FileClusterState(directory));
+        records = new ScheduleRecords(new StoredClusterState(directory));
     }
 
     @Test

@@ -7,7 +7,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.capture.DataLossHeuristicsTest;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class LatestBackupTest {
 
     private LatestBackup take(StoreAddress store, long revision, String... suspicions)
             throws IOException {
-        var home = new FileClusterState(directory);
+        var home = new StoredClusterState(directory);
         var figures = new SnapshotStats(START.plusSeconds(revision), revision, 100);
         LatestBackup.write(
                 home,
@@ -76,7 +76,7 @@ class LatestBackupTest {
     /// rollback of the usual store.
     @Test
     void tracksLastBackupPerStore() throws Exception {
-        var home = new FileClusterState(directory);
+        var home = new StoredClusterState(directory);
         var other = new StoreAddress.Directory(directory.resolve("other"));
         take(10);
         take(20, "keys are gone");

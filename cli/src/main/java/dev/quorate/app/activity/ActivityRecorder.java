@@ -10,7 +10,7 @@ import dev.quorate.backup.snapshot.mvcc.KeyValue;
 import dev.quorate.manager.etcd.WatchStream.Change;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +39,7 @@ public final class ActivityRecorder implements ChangeListener {
     private static final int PREFIX_BYTES_MAX = 200;
     private static final ByteBuffer OTHER_KEYS = ByteBuffer.allocate(0);
 
-    private final FileClusterState state;
+    private final StoredClusterState state;
     private final InstantSource clock;
     private final Map<Long, Minute> minutes = new LinkedHashMap<>();
     private final Map<ByteBuffer, Count> prefixes = new HashMap<>();
@@ -51,7 +51,7 @@ public final class ActivityRecorder implements ChangeListener {
 
     private Instant recordedAt;
 
-    public ActivityRecorder(FileClusterState state, InstantSource clock) {
+    public ActivityRecorder(StoredClusterState state, InstantSource clock) {
         this.state = state;
         this.clock = clock;
         this.recordedAt = clock.instant();

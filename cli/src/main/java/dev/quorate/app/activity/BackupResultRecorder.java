@@ -3,8 +3,8 @@ package dev.quorate.app.activity;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.LatestBackup;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.FileStamp;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.LatestDrill;
 
 import org.slf4j.Logger;
@@ -20,7 +20,7 @@ import java.util.List;
 public final class BackupResultRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(BackupResultRecorder.class);
 
-    private final FileClusterState state;
+    private final StoredClusterState state;
     private final Scan scan;
     private final InstantSource clock;
     private List<Object> seen = List.of();
@@ -30,7 +30,7 @@ public final class BackupResultRecorder {
         void run() throws IOException, InterruptedException;
     }
 
-    public BackupResultRecorder(FileClusterState state, Scan scan, InstantSource clock) {
+    public BackupResultRecorder(StoredClusterState state, Scan scan, InstantSource clock) {
         this.state = state;
         this.scan = scan;
         this.clock = clock;
@@ -49,7 +49,7 @@ public final class BackupResultRecorder {
                             backup,
                             drill,
                             new ScheduleRecords(state).stamp(),
-                            FileStamp.of(listing.path()),
+                            StateStamp.of(listing.path()),
                             clock.instant().truncatedTo(ChronoUnit.MINUTES));
             if (current.equals(seen)) {
                 return;

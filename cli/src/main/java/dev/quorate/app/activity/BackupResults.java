@@ -5,7 +5,7 @@ import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.LatestDrill;
 
 import java.io.IOException;
@@ -26,7 +26,7 @@ record BackupResults(int format, List<BackupDay> days, List<Drill> drills) {
     private static final int DAYS = 30;
     private static final int DRILLS_MAX = 100;
 
-    static BackupResults read(FileClusterState state) throws IOException {
+    static BackupResults read(StoredClusterState state) throws IOException {
         return file(state).readIfValid().orElse(new BackupResults(1, List.of(), List.of()));
     }
 
@@ -41,7 +41,7 @@ record BackupResults(int format, List<BackupDay> days, List<Drill> drills) {
     }
 
     /// Merges the current records into the file. The sources overlap, so the highest count applies.
-    static void update(FileClusterState state, Instant now) throws IOException {
+    static void update(StoredClusterState state, Instant now) throws IOException {
         var before = read(state);
         var days = byDate(before.days().stream());
         var runs =
@@ -96,7 +96,7 @@ record BackupResults(int format, List<BackupDay> days, List<Drill> drills) {
         return LocalDate.ofInstant(time, ZoneOffset.UTC);
     }
 
-    private static RecordFile<BackupResults> file(FileClusterState state) {
+    private static RecordFile<BackupResults> file(StoredClusterState state) {
         return new RecordFile<>(
                 MinuteFile.directory(state).resolve("results.json"), BackupResults.class);
     }

@@ -11,7 +11,7 @@ import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.status.RepositorySummary.Newest;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -49,7 +49,7 @@ final class KeyAnalyzer {
         this.downloads = downloads;
     }
 
-    synchronized KeyUsage usage(FileClusterState state, RecoveryStatus recovery)
+    synchronized KeyUsage usage(StoredClusterState state, RecoveryStatus recovery)
             throws IOException {
         var name = state.name();
         var newest = recovery.newest();

@@ -6,7 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,13 +78,13 @@ public record MinuteFile(Path path) {
         }
     }
 
-    public static MinuteFile of(FileClusterState state) {
+    public static MinuteFile of(StoredClusterState state) {
         return new MinuteFile(directory(state).resolve("minutes"));
     }
 
     /// Returns the directory of all activity files. It is not below `records`, which is part of the
     /// escrow, because it contains key prefixes.
-    static Path directory(FileClusterState state) {
+    static Path directory(StoredClusterState state) {
         return state.directory().resolve("activity");
     }
 

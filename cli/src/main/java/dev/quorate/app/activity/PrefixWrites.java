@@ -1,7 +1,7 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -30,7 +30,7 @@ record PrefixWrites(int format, Instant at, double seconds, Map<String, Count> p
         }
     }
 
-    static RecordFile<PrefixWrites> file(FileClusterState state) {
+    static RecordFile<PrefixWrites> file(StoredClusterState state) {
         return new RecordFile<>(
                 MinuteFile.directory(state).resolve("prefixes.json"), PrefixWrites.class);
     }

@@ -12,7 +12,7 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -131,11 +131,11 @@ public record StoreListing(
                         Math.max(range.lastRevision(), archiver.get().archivedRevision()));
     }
 
-    public void write(FileClusterState state) throws IOException {
+    public void write(StoredClusterState state) throws IOException {
         file(state).createDirectory().writeWithoutSync(this);
     }
 
-    static RecordFile<StoreListing> file(FileClusterState state) {
+    static RecordFile<StoreListing> file(StoredClusterState state) {
         return new RecordFile<>(
                 MinuteFile.directory(state).resolve("store.json"), StoreListing.class);
     }

@@ -14,7 +14,7 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.HostAddress;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.net.URI;
@@ -40,7 +40,7 @@ public final class NodeDiscovery {
 
     private final AppContext app;
     private final String cluster;
-    private final FileClusterState state;
+    private final StoredClusterState state;
     private final Optional<ExternalSpec> adopted;
     private final List<Node> nodes = new ArrayList<>();
 

@@ -14,7 +14,7 @@ import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +26,7 @@ import java.util.function.BooleanSupplier;
 ///
 /// @param stopping whether to abandon the upload of a backlog
 public record ArchivingService(
-        AutomationService automation, FileClusterState state, BooleanSupplier stopping) {
+        AutomationService automation, StoredClusterState state, BooleanSupplier stopping) {
     private static final Logger LOG = LoggerFactory.getLogger(ArchivingService.class);
 
     /// An archiver and its connections to the cluster and the backup store.

@@ -20,8 +20,8 @@ import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,14 +44,16 @@ public record AutomationService(
     private static final Duration COMPARISON_INTERVAL = Duration.ofHours(1);
 
     /// Opens a cluster. The caller closes it.
-    public Cluster open(FileClusterState state) throws IOException {
+    public Cluster open(StoredClusterState state) throws IOException {
         return Cluster.open(directory, state, clock);
     }
 
     /// Starts monitoring a cluster and, if it is managed, repairing it. The caller closes the
     /// session.
     public ReconcileSession reconcile(
-            FileClusterState state, ReconcileListener listener, ClusterReconciler.Binaries binaries)
+            StoredClusterState state,
+            ReconcileListener listener,
+            ClusterReconciler.Binaries binaries)
             throws IOException {
         var cluster = open(state);
         var supervisor = new ClusterWatch(watch, jobs, cluster, listener);
@@ -89,7 +91,7 @@ public record AutomationService(
     }
 
     /// Returns a job's schedule, or empty if the job is not to run for this cluster.
-    public Optional<Schedule> schedule(FileClusterState state, JobType type) throws IOException {
+    public Optional<Schedule> schedule(StoredClusterState state, JobType type) throws IOException {
         if (!jobs.jobs().containsKey(type) || state.record().state() != State.ACTIVE) {
             return Optional.empty();
         }
@@ -129,7 +131,7 @@ public record AutomationService(
 
     /// Renews the certificates that are due, unless automatic repair is paused. Failures are
     /// logged.
-    public void renewCertificates(FileClusterState state) throws InterruptedException {
+    public void renewCertificates(StoredClusterState state) throws InterruptedException {
         try (var cluster = open(state)) {
             if (cluster.record().state() == State.ACTIVE
                     && !cluster.isExternal()
@@ -153,7 +155,7 @@ public record AutomationService(
     }
 
     /// Checks that the backup store is readable and that the repository belongs to this cluster.
-    public StoreProbeResult probeStore(FileClusterState state) {
+    public StoreProbeResult probeStore(StoredClusterState state) {
         try (var cluster = open(state);
                 var store = ClusterStore.open(directory, cluster)) {
             store.repository()
@@ -166,7 +168,7 @@ public record AutomationService(
     }
 
     /// Returns the recorder of a cluster's backup results, which rescans the repository as needed.
-    public BackupResultRecorder backupResults(FileClusterState state) {
+    public BackupResultRecorder backupResults(StoredClusterState state) {
         return new BackupResultRecorder(
                 state,
                 () -> {
@@ -191,7 +193,7 @@ public record AutomationService(
 
     /// Compares the members' data if the last comparison is old, and stores the result for the
     /// status. An inconclusive comparison keeps the last result.
-    public void compareData(FileClusterState state) throws InterruptedException {
+    public void compareData(StoredClusterState state) throws InterruptedException {
         try (var cluster = open(state)) {
             var file = DataComparison.file(state);
             var recent =
@@ -215,7 +217,7 @@ public record AutomationService(
                                             .orElse(List.of()));
             if (result.isPresent()) {
                 watch.check();
-                file.createDirectory().write(result.get());
+                file.write(result.get());
             }
         } catch (EtcdException | IOException | OperatorException e) {
             LOG.atDebug()
@@ -225,7 +227,7 @@ public record AutomationService(
         }
     }
 
-    private void rotateLogs(FileClusterState state) {
+    private void rotateLogs(StoredClusterState state) {
         try (var cluster = open(state)) {
             for (var host : cluster.spec().hosts()) {
                 watch.check();

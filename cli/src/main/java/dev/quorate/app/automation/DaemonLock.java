@@ -3,7 +3,7 @@ package dev.quorate.app.automation;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
 

@@ -9,7 +9,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
 import java.util.ArrayList;

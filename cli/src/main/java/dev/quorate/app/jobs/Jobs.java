@@ -20,7 +20,7 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;

@@ -4,7 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.schedule.Job;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
 import java.time.InstantSource;

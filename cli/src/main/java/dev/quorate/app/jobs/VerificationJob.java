@@ -12,7 +12,7 @@ import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
 import java.time.InstantSource;

@@ -1,7 +1,8 @@
 package dev.quorate.app.status;
 
-import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.util.List;
@@ -13,25 +14,23 @@ public record ActiveConditions(int format, List<Condition> conditions) {
     private static final int FORMAT = 1;
 
     /// Returns an empty list if no daemon has run or the file is corrupt.
-    public static List<Condition> read(FileClusterState state) throws IOException {
+    public static List<Condition> read(StoredClusterState state) throws IOException {
         return file(state).readIfValid().map(ActiveConditions::conditions).orElse(List.of());
     }
 
-    public static void write(FileClusterState state, List<Condition> conditions)
+    public static void write(StoredClusterState state, List<Condition> conditions)
             throws IOException {
-        file(state).createDirectory().writeWithoutSync(new ActiveConditions(FORMAT, conditions));
+        file(state).write(new ActiveConditions(FORMAT, conditions), StateStore.Durability.NONE);
     }
 
     /// Returns the last reported failure of the backup store, which only the daemon probes.
-    public static Optional<Condition> store(FileClusterState state) throws IOException {
+    public static Optional<Condition> store(StoredClusterState state) throws IOException {
         return read(state).stream()
                 .filter(each -> each.type() == Condition.Type.STORE_UNREACHABLE)
                 .findFirst();
     }
 
-    private static RecordFile<ActiveConditions> file(FileClusterState state) {
-        return new RecordFile<>(
-                state.directory().resolve("records").resolve("active-conditions.json"),
-                ActiveConditions.class);
+    private static StateRecord<ActiveConditions> file(StoredClusterState state) {
+        return state.record("active-conditions.json", ActiveConditions.class);
     }
 }

@@ -15,7 +15,7 @@ import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -50,7 +50,7 @@ public final class Conditions {
     /// @param certificates the result of [CertificateValidity#read]
     /// @param store the failure of the backup store, if any
     public static List<Condition> of(
-            FileClusterState state,
+            StoredClusterState state,
             ClusterView view,
             RecoveryStatus recovery,
             List<Usable> certificates,
@@ -61,7 +61,7 @@ public final class Conditions {
     }
 
     static List<Condition> of(
-            FileClusterState state,
+            StoredClusterState state,
             ClusterView view,
             RecoveryStatus recovery,
             List<Usable> certificates,

@@ -1,10 +1,10 @@
 package dev.quorate.app.status;
 
-import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.time.Instant;
 import java.util.List;
@@ -19,9 +19,8 @@ public record DataComparison(
         int format, Instant at, long revision, List<MemberId> differing, boolean majority) {
     public static final int FORMAT = 1;
 
-    public static RecordFile<DataComparison> file(FileClusterState state) {
-        return new RecordFile<>(
-                state.directory().resolve("records").resolve("hashkv.json"), DataComparison.class);
+    public static StateRecord<DataComparison> file(StoredClusterState state) {
+        return state.record("hashkv.json", DataComparison.class);
     }
 
     /// Returns the mismatch, unless its members have since been removed.

@@ -16,7 +16,7 @@ import dev.quorate.backup.status.RepositorySummary.Newest;
 import dev.quorate.backup.status.RepositorySummary.Window;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.LatestDrill;
 
 import java.io.IOException;
@@ -80,7 +80,7 @@ public record RecoveryStatus(
     /// the records. The status is therefore as of the start, or of the newest record if that is
     /// later.
     public static RecoveryStatus of(
-            FileClusterState state, ClusterSpec spec, boolean daemonRunning, InstantSource clock)
+            StoredClusterState state, ClusterSpec spec, boolean daemonRunning, InstantSource clock)
             throws IOException {
         var start = clock.instant();
         var summary = RepositorySummary.read(state);

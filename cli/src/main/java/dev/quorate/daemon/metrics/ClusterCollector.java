@@ -22,7 +22,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.LatestDrill;
 
 import org.slf4j.Logger;
@@ -58,7 +58,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     private static final Duration PROBE_MAX_AGE = Duration.ofMinutes(1);
 
-    private final FileClusterState state;
+    private final StoredClusterState state;
     private final InstantSource clock;
     private final DurationHistogram probeDurations = new DurationHistogram();
     private final Map<String, Long> decisions = new TreeMap<>();
@@ -76,7 +76,7 @@ public final class ClusterCollector implements ReconcileListener {
     /// The last time at which the cluster was probed or, not being active, needed no probe.
     private volatile Instant monitoredAt;
 
-    ClusterCollector(FileClusterState state, InstantSource clock) {
+    ClusterCollector(StoredClusterState state, InstantSource clock) {
         this.state = state;
         this.clock = clock;
         this.storeProbedAt = clock.instant();

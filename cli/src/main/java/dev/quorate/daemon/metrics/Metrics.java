@@ -3,7 +3,7 @@ package dev.quorate.daemon.metrics;
 import dev.quorate.Text;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.systemd.ServiceStatus;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 
@@ -46,7 +46,7 @@ public final class Metrics implements LiveStatus.Probes {
     }
 
     /// Registers a cluster and returns its collector.
-    public ClusterCollector register(FileClusterState state) {
+    public ClusterCollector register(StoredClusterState state) {
         var collector = new ClusterCollector(state, clock);
         clusters.put(state.name(), collector);
         return collector;

@@ -9,8 +9,8 @@ import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.etcd.WatchStream.Change;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +34,7 @@ class ActivityRecorderTest {
     private static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
 
     @TempDir private Path root;
-    private FileClusterState state;
+    private StoredClusterState state;
     private ActivityRecorder recorder;
     private Instant now = START;
     private long revision = 1;

@@ -15,9 +15,8 @@ import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.json.RecordLog;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.restore.drill.LatestDrill;
 
 import org.junit.jupiter.api.Test;
@@ -114,18 +113,14 @@ class BackupResultsTest {
     @Test
     void keepsDailyResultsAfterPruningAndLogRotation(@TempDir Path root) throws IOException {
         var state = StateDirectory.open(root).clusterDirectory("dev");
-        var runs =
-                new RecordLog<>(
-                        Files.createDirectories(state.directory().resolve("records"))
-                                .resolve("runs.jsonl"),
-                        JobRun.class);
+        var runs = state.log("runs.jsonl", JobRun.class);
         runs.append(run("snapshot", 0, JobRun.SUCCEEDED));
         runs.append(run("snapshot", 0, JobRun.FAILED));
         runs.append(run("drill", 1, JobRun.FAILED));
         listing(List.of(), backup(0, -1, 10, OURS), backup(2, -1, 20, OURS)).write(state);
         BackupResults.update(state, day(2));
 
-        Files.delete(runs.path());
+        runs.store().delete(runs.key());
         listing(List.of()).write(state);
         BackupResults.update(state, day(2));
 

@@ -27,8 +27,8 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /// A fixture of a three-member cluster: its state directory and synthetic probe results.
-record ClusterFixture(FileClusterState state, ClusterSpec spec) {
+record ClusterFixture(StoredClusterState state, ClusterSpec spec) {
     static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
     static ClusterFixture in(Path root, String name) throws IOException {

@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.RestoredData;
@@ -35,17 +34,15 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
-import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -61,7 +58,7 @@ public final class Cluster implements AutoCloseable {
     private static final int PROBES_MAX = 64;
 
     private final StateDirectory stateDirectory;
-    private final FileClusterState state;
+    private final StoredClusterState state;
     private final ClusterPki pki;
     private final Etcd etcd;
     private final Hosts hosts;
@@ -76,7 +73,7 @@ public final class Cluster implements AutoCloseable {
 
     private Cluster(
             StateDirectory stateDirectory,
-            FileClusterState state,
+            StoredClusterState state,
             ClusterPki pki,
             Hosts hosts,
             ClusterPorts ports,
@@ -89,9 +86,7 @@ public final class Cluster implements AutoCloseable {
         this.hosts = hosts;
         this.clock = ports.clock();
         var known =
-                new SpecCache(
-                        state.specFile(),
-                        _ -> readSpec(stateDirectory, state, external.isPresent()));
+                new SpecCache(state, () -> readSpec(stateDirectory, state, external.isPresent()));
         this.context =
                 new ClusterContext(
                         state,
@@ -128,7 +123,7 @@ public final class Cluster implements AutoCloseable {
     /// Refuses a spec file that was edited to change the mode, so that Quorate never takes over an
     /// external cluster.
     private static ClusterSpec readSpec(
-            StateDirectory directory, FileClusterState state, boolean external) {
+            StateDirectory directory, StoredClusterState state, boolean external) {
         var spec = new SpecReader(directory.store()).readStored(state.specFile()).orThrow();
         if (spec.external().isPresent() != external) {
             throw new OperatorException(
@@ -153,7 +148,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Opens a cluster without contacting its members.
     public static Cluster open(
-            StateDirectory stateDirectory, FileClusterState state, InstantSource clock)
+            StateDirectory stateDirectory, StoredClusterState state, InstantSource clock)
             throws IOException {
         var pki = ClusterPki.open(state.pki());
         var servers =
@@ -180,7 +175,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Opens a cluster with the given external dependencies.
     public static Cluster open(
-            StateDirectory stateDirectory, FileClusterState state, ClusterPorts ports)
+            StateDirectory stateDirectory, StoredClusterState state, ClusterPorts ports)
             throws IOException {
         return new Cluster(
                 stateDirectory,
@@ -271,7 +266,7 @@ public final class Cluster implements AutoCloseable {
         return state.name();
     }
 
-    public FileClusterState state() {
+    public StoredClusterState state() {
         return state;
     }
 
@@ -308,8 +303,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Replaces the spec. The next operation reconciles the cluster with it.
     public void write(ClusterSpec spec) throws IOException {
-        DurableFiles.replace(
-                state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
+        state.write(spec);
     }
 
     public ExpectedOwner owner() throws IOException {

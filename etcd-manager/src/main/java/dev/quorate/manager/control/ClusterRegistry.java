@@ -13,13 +13,12 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
-import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,7 +82,7 @@ public final class ClusterRegistry {
         if (!isUnverifiedRestore(known.state())) {
             return known;
         }
-        var before = Optional.<FileClusterState>empty();
+        var before = Optional.<StoredClusterState>empty();
         var latest = Instant.MIN;
         for (var retired : stateDirectory.retired(known.name())) {
             var created = retired.record().createdAt();
@@ -101,7 +100,7 @@ public final class ClusterRegistry {
 
     /// Returns whether the cluster is a restore of a predecessor with the same name that never
     /// passed verification. A cluster recovered from an escrow has no journal.
-    private static boolean isUnverifiedRestore(FileClusterState cluster) throws IOException {
+    private static boolean isUnverifiedRestore(StoredClusterState cluster) throws IOException {
         var record = cluster.record();
         return record.origin().startsWith(cluster.name() + "/")
                 && record.inPlace().isEmpty()
@@ -318,8 +317,7 @@ public final class ClusterRegistry {
                 DurableFiles.replace(
                         secret.getKey(), secret.getValue().getBytes(StandardCharsets.UTF_8));
             }
-            DurableFiles.replace(
-                    state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
+            state.write(spec);
             if (before.filter(record -> record.state() != State.DESTROYED).isEmpty()) {
                 state.write(KnownMembers.NONE);
             }
@@ -453,7 +451,7 @@ public final class ClusterRegistry {
                 : read;
     }
 
-    private FileClusterState record(
+    private StoredClusterState record(
             ClusterSpec spec,
             String origin,
             Optional<Path> caDirectory,
@@ -463,8 +461,7 @@ public final class ClusterRegistry {
         if (signer.isPresent()) {
             ClusterPki.importSigner(cluster.pki(), signer.get());
         }
-        DurableFiles.replace(
-                cluster.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
+        cluster.write(spec);
         if (caDirectory.isPresent()) {
             importCas(caDirectory.get(), cluster, spec);
         } else {
@@ -486,7 +483,7 @@ public final class ClusterRegistry {
         return cluster;
     }
 
-    private void importCas(Path caDirectory, FileClusterState cluster, ClusterSpec spec)
+    private void importCas(Path caDirectory, StoredClusterState cluster, ClusterSpec spec)
             throws IOException {
         ClusterPki.createFrom(
                 caDirectory,

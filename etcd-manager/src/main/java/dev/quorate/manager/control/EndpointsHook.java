@@ -2,7 +2,6 @@ package dev.quorate.manager.control;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
-import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Decision;
@@ -10,7 +9,8 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import java.util.Optional;
 ///
 /// @param home the state directory, for Quorate commands that the hook calls
 public record EndpointsHook(
-        List<String> command, FileClusterState state, Path home, InstantSource clock) {
+        List<String> command, StoredClusterState state, Path home, InstantSource clock) {
     /// The variable that gives the hook the cluster's name.
     public static final String CLUSTER = "QUORATE_CLUSTER";
 
@@ -57,7 +57,7 @@ public record EndpointsHook(
     }
 
     /// Returns the failure of the spec's hook, if its last run failed.
-    public static Optional<Failed> failure(ClusterSpec spec, FileClusterState state)
+    public static Optional<Failed> failure(ClusterSpec spec, StoredClusterState state)
             throws IOException {
         return spec.endpointsHook().isEmpty()
                 ? Optional.empty()
@@ -141,7 +141,7 @@ public record EndpointsHook(
     private Optional<String> run(List<String> endpoints, OperationListener listener)
             throws IOException, InterruptedException {
         var before = lastRun(state, command).flatMap(LastRun::failed);
-        var file = file(state).createDirectory();
+        var file = file(state);
         // If this process is killed, the hook may already have changed the clients.
         file.write(new LastRun(1, command, List.of(), before));
         var problem = execute(endpoints);
@@ -177,13 +177,12 @@ public record EndpointsHook(
         return Optional.of("the endpointsChanged hook failed: " + Text.printable(cause));
     }
 
-    private static Optional<LastRun> lastRun(FileClusterState state, List<String> command)
+    private static Optional<LastRun> lastRun(StoredClusterState state, List<String> command)
             throws IOException {
         return file(state).readIfValid().filter(run -> run.command().equals(command));
     }
 
-    private static RecordFile<LastRun> file(FileClusterState state) {
-        return new RecordFile<>(
-                state.directory().resolve("records").resolve("endpoints-hook.json"), LastRun.class);
+    private static StateRecord<LastRun> file(StoredClusterState state) {
+        return state.record("endpoints-hook.json", LastRun.class);
     }
 }

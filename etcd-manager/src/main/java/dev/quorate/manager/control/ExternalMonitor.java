@@ -1,7 +1,7 @@
 package dev.quorate.manager.control;
 
 import dev.quorate.OperatorException;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
 import java.time.Duration;

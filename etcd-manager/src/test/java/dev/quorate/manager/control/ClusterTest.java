@@ -18,8 +18,8 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,7 +80,8 @@ class ClusterTest {
 
     /// A host whose member has exited. Another process starts it during the observation and records
     /// its progress.
-    private record ProgressingHost(FileClusterState records, ExpectedOwner owner) implements Host {
+    private record ProgressingHost(StoredClusterState records, ExpectedOwner owner)
+            implements Host {
         @Override
         public HostFacts inspect(HostSpec host) throws IOException {
             long end = records.appliedIndexes().getOrDefault(MEMBER, 0L);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -23,7 +23,7 @@ class ConditionTrackerTest {
     private static final MemberId OTHER = new MemberId(2);
 
     @TempDir private Path directory;
-    private FileClusterState state;
+    private StoredClusterState state;
     private Path file;
 
     @BeforeEach

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,11 +24,11 @@ class EventRecorderTest {
     private static final ClusterEvent PAUSED = paused(AT);
 
     @TempDir private Path directory;
-    private FileClusterState state;
+    private StoredClusterState state;
 
     @BeforeEach
     void open() {
-        state = new FileClusterState(directory.resolve("c"));
+        state = new StoredClusterState(directory.resolve("c"));
     }
 
     private static ClusterEvent paused(Instant at) {

@@ -16,7 +16,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.JournalEntry.Type;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -177,7 +177,7 @@ class HistoryBuilderTest {
     /// Applying the late failure would throw, because there is no addition left to undo.
     @Test
     void ignoresLateEntryFromPreviousLockHolder(@TempDir Path directory) throws IOException {
-        var journal = new FileClusterState(directory.resolve("c")).journal();
+        var journal = new StoredClusterState(directory.resolve("c")).journal();
         var overtaken = journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
         overtaken.intent(ADD, "one is missing", AT);
         var successor = journal.resume(journal.open().orElseThrow(), 2);
@@ -197,7 +197,7 @@ class HistoryBuilderTest {
 
     @Test
     void acceptsResumedEntriesAfterEpochsRestart(@TempDir Path directory) throws IOException {
-        var journal = new FileClusterState(directory.resolve("c")).journal();
+        var journal = new StoredClusterState(directory.resolve("c")).journal();
         journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 7, AT);
 
         journal.resume(journal.open().orElseThrow(), 1).intent(ADD, "one is missing", AT);

@@ -18,7 +18,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;

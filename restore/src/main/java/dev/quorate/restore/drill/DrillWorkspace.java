@@ -5,7 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.EtcdProcesses;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,11 +1,10 @@
 package dev.quorate.restore.drill;
 
 import dev.quorate.backup.catalog.DrillRecord;
-import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +32,7 @@ public record LatestDrill(
         passedAt = problem.isEmpty() ? Optional.of(at) : passedAt;
     }
 
-    public static void write(FileClusterState state, DrillRecord drill) throws IOException {
+    public static void write(StoredClusterState state, DrillRecord drill) throws IOException {
         var latest =
                 new LatestDrill(
                         FORMAT,
@@ -44,19 +43,15 @@ public record LatestDrill(
                         read(state).flatMap(LatestDrill::passedAt),
                         drill.revision());
 
-        file(state).createDirectory().write(latest);
+        file(state).write(latest);
     }
 
     /// Reads the result; empty if no drill has run or the file is unreadable.
-    public static Optional<LatestDrill> read(FileClusterState state) throws IOException {
+    public static Optional<LatestDrill> read(StoredClusterState state) throws IOException {
         return file(state).readIfValid();
     }
 
-    private static RecordFile<LatestDrill> file(FileClusterState state) {
-        return new RecordFile<>(records(state).resolve("last-drill.json"), LatestDrill.class);
-    }
-
-    private static Path records(FileClusterState state) {
-        return state.directory().resolve("records");
+    private static StateRecord<LatestDrill> file(StoredClusterState state) {
+        return state.record("last-drill.json", LatestDrill.class);
     }
 }

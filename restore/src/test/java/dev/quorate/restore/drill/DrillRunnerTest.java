@@ -14,7 +14,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.plan.RestoreChain;

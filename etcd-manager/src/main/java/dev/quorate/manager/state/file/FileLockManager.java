@@ -6,6 +6,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ProcessStart;
 import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.StateStore.EpochSource;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,7 +14,6 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -34,12 +34,6 @@ import java.util.concurrent.locks.LockSupport;
 ///
 /// @param past lets epochs continue if their files are lost
 public record FileLockManager(Path directory, EpochSource past) implements LockManager {
-    /// A second source of past epochs.
-    @FunctionalInterface
-    public interface EpochSource {
-        /// Returns the highest epoch of any operation, or 0. Called only if there is no lock file.
-        long highestEpoch() throws IOException;
-    }
 
     public FileLockManager(Path directory) {
         this(directory, () -> 0);
@@ -118,7 +112,7 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
     }
 
     private HeldLock take(Role role, String what, String user, boolean yields) throws IOException {
-        StateDirectory.requireWritable(directory);
+        FileStateStore.requireWritable(directory);
         var current = current(role);
         if (current.isPresent() && alive(role, current.get())) {
             throw LockManager.busy(current.get());
@@ -281,11 +275,8 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
     }
 
     private static Optional<Holder> read(Path file) throws IOException {
-        try {
-            return Optional.of(StateDirectory.read(file, Holder.class));
-        } catch (NoSuchFileException gone) {
-            return Optional.empty();
-        }
+        return new RecordFile<>(file, Holder.class)
+                .read("restore the file from a copy; the clusters keep running without it");
     }
 
     private final class HeldFileLock implements HeldLock {

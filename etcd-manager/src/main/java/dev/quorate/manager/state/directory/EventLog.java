@@ -1,10 +1,9 @@
-package dev.quorate.manager.state.file;
+package dev.quorate.manager.state.directory;
 
-import dev.quorate.manager.json.RecordLog;
 import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.RecordLog;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,16 +12,16 @@ import java.util.List;
 ///
 /// Each event is one line of JSON, and torn lines are ignored. A full file is rotated, and only one
 /// rotated file is kept.
-public record EventLog(Path file) {
+public record EventLog(RecordLog<ClusterEvent> log) {
 
     public void append(ClusterEvent entry) throws IOException {
-        new RecordLog<>(file, ClusterEvent.class).append(entry);
+        log.append(entry);
     }
 
     /// Returns all events, oldest first. An event and its end are merged into one entry.
     public List<ClusterEvent> entries() throws IOException {
         var entries = new ArrayList<ClusterEvent>();
-        new RecordLog<>(file, ClusterEvent.class).read().forEach(entry -> add(entries, entry));
+        log.read().forEach(entry -> add(entries, entry));
         return entries;
     }
 

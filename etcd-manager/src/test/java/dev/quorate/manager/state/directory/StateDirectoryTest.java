@@ -1,4 +1,4 @@
-package dev.quorate.manager.state.file;
+package dev.quorate.manager.state.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -60,7 +60,7 @@ class StateDirectoryTest {
     }
 
     /// Writes to the journal without taking a lock.
-    private static void restoreKeys(FileClusterState cluster) throws IOException {
+    private static void restoreKeys(StoredClusterState cluster) throws IOException {
         cluster.journal().beginUnplanned("keys", "ann", "restore keys", 0, Instant.EPOCH);
     }
 

@@ -1,21 +1,18 @@
-package dev.quorate.manager.state.file;
+package dev.quorate.manager.state.directory;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.StateStore;
 
 import tools.jackson.core.JacksonException;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,15 +25,17 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// The journal is read constantly and grows for years. Closed operations never change, so their
 /// files are read only once.
-final class JournalFiles implements Journal.JournalStorage {
+final class StoredJournal implements Journal.JournalStorage {
     private static final String SUFFIX = ".jsonl";
 
-    private final Path directory;
+    private final StateStore store;
+    private final String directory;
     private final Map<String, Closed> over = new ConcurrentHashMap<>();
 
     private record Closed(Operation operation, long bytes) {}
 
-    JournalFiles(Path directory) {
+    StoredJournal(StateStore store, String directory) {
+        this.store = store;
         this.directory = directory;
     }
 
@@ -52,23 +51,21 @@ final class JournalFiles implements Journal.JournalStorage {
     }
 
     private List<String> ids() throws IOException {
-        try (var files = Files.list(directory)) {
-            return files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.endsWith(SUFFIX))
-                    .map(name -> name.substring(0, name.length() - SUFFIX.length()))
-                    .sorted()
-                    .toList();
-        }
+        return store.list(directory).stream()
+                .filter(name -> name.endsWith(SUFFIX))
+                .map(name -> name.substring(0, name.length() - SUFFIX.length()))
+                .sorted()
+                .toList();
     }
 
     private Optional<Operation> read(String id) throws IOException {
-        var entries = read(file(id));
+        var entries = entries(file(id));
         if (entries.isEmpty() || entries.getFirst().type() != JournalEntry.Type.OPENED) {
             return Optional.empty();
         }
         var operation = new Operation(id, entries);
         if (operation.closed()) {
-            over.put(id, new Closed(operation, Files.size(file(id))));
+            over.put(id, new Closed(operation, store.stamp(file(id)).bytes()));
         }
         return Optional.of(operation);
     }
@@ -80,7 +77,7 @@ final class JournalFiles implements Journal.JournalStorage {
             var known = over.get(id);
             stamp.append(id)
                     .append(' ')
-                    .append(known == null ? Files.size(file(id)) : known.bytes())
+                    .append(known == null ? store.stamp(file(id)).bytes() : known.bytes())
                     .append(' ');
         }
         return stamp.toString();
@@ -88,45 +85,34 @@ final class JournalFiles implements Journal.JournalStorage {
 
     @Override
     public void append(String operation, JournalEntry entry) throws IOException {
-        var line = JsonFormat.mapper().writeValueAsString(entry) + "\n";
         var file = file(operation);
-        var fresh = !Files.exists(file);
-        if (fresh) {
+        if (!store.exists(file)) {
             // Some operations take no lock, so they have not been checked yet.
-            StateDirectory.requireWritable(directory);
+            store.requireWritable();
         }
-        try (var channel = DurableFiles.append(file)) {
-            var bytes = ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8));
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
-            channel.force(true);
-        }
-        if (fresh) {
-            DurableFiles.sync(directory);
-        }
+        store.append(file, JsonFormat.mapper().writeValueAsString(entry));
     }
 
     @Override
     public void truncateTornEntry(String operation) throws IOException {
         var file = file(operation);
-        var content = Files.readAllBytes(file);
+        var content = store.read(file).orElse(new byte[0]);
         var whole = content.length;
         while (whole > 0 && content[whole - 1] != '\n') {
             whole--;
         }
         if (whole < content.length) {
-            DurableFiles.replace(file, Arrays.copyOf(content, whole));
+            store.write(file, Arrays.copyOf(content, whole), StateStore.Durability.SYNC);
         }
     }
 
-    private Path file(String operation) {
-        return directory.resolve(operation + SUFFIX);
+    private String file(String operation) {
+        return directory + "/" + operation + SUFFIX;
     }
 
-    private static List<JournalEntry> read(Path file) throws IOException {
+    private List<JournalEntry> entries(String file) throws IOException {
         // A torn line may end in the middle of a character, which `readString` rejects.
-        var text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        var text = new String(store.read(file).orElse(new byte[0]), StandardCharsets.UTF_8);
         var entries = new ArrayList<JournalEntry>();
         var lines = text.split("\n", -1);
         for (int i = 0; i < lines.length - 1; i++) {
@@ -137,7 +123,8 @@ final class JournalFiles implements Journal.JournalStorage {
                         Failure.FAILED,
                         ErrorCode.JOURNAL_DAMAGED,
                         "cannot parse %s, line %d: %s"
-                                .formatted(file, i + 1, damaged.getOriginalMessage()),
+                                .formatted(
+                                        store.location(file), i + 1, damaged.getOriginalMessage()),
                         "Nothing was changed.",
                         "inspect the file, then move it out of the journal directory; Quorate"
                                 + " observes the cluster's current state",

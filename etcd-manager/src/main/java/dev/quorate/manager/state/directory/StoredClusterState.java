@@ -1,15 +1,15 @@
-package dev.quorate.manager.state.file;
+package dev.quorate.manager.state.directory;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.io.FileLock;
-import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
@@ -17,36 +17,85 @@ import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.ManagerIdentity;
 import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.RecordLog;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.file.FileStateStore;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Stores one cluster's spec, certificates, journal and records in a directory.
-public final class FileClusterState implements ClusterState {
-    /// The name of the file that holds the manager's identity in an escrow.
+/// One cluster's spec, certificates, journal and records in a [StateStore], and its files on this
+/// machine.
+public final class StoredClusterState implements ClusterState {
+    /// The name of the record with the previous manager's identity. It exists only after recovery
+    /// from an escrow.
     public static final String MANAGER = "manager.json";
 
-    private static final Logger LOG = LoggerFactory.getLogger(FileClusterState.class);
+    private static final Logger LOG = LoggerFactory.getLogger(StoredClusterState.class);
+    private static final String SPEC = "cluster.yaml";
+    private static final String RESTORE_ABANDONED = "restore-abandoned";
 
+    private final StateStore store;
+    private final String key;
     private final Path directory;
-    private final JournalFiles journal;
+    private final StoredJournal journal;
 
-    public FileClusterState(Path directory) {
+    /// @param key the cluster's directory in the store
+    /// @param directory the cluster's directory on this machine
+    StoredClusterState(StateStore store, String key, Path directory) {
+        this.store = store;
+        this.key = key;
         this.directory = directory;
-        this.journal = new JournalFiles(directory.resolve("journal"));
+        this.journal = new StoredJournal(store, key("journal"));
     }
 
+    /// Opens a cluster's directory that is not part of a state directory.
+    public StoredClusterState(Path directory) {
+        this(
+                new FileStateStore(directory.toAbsolutePath().resolveSibling("")),
+                directory.getFileName().toString(),
+                directory);
+    }
+
+    /// Returns the directory for files that stay on this machine, such as the spool.
     public Path directory() {
         return directory;
+    }
+
+    public StateStore store() {
+        return store;
+    }
+
+    /// Returns the store's key for a path within the cluster's state.
+    public String key(String path) {
+        return key + "/" + path;
+    }
+
+    /// Returns one of the cluster's records.
+    ///
+    /// @param name such as `lineage.json`
+    public <T> StateRecord<T> record(String name, Class<T> type) {
+        return new StateRecord<>(store, key("records/" + name), type);
+    }
+
+    /// Returns one of the cluster's logs.
+    public <T> RecordLog<T> log(String name, Class<T> type) {
+        return new RecordLog<>(store, key("records/" + name), type);
     }
 
     @Override
@@ -54,57 +103,71 @@ public final class FileClusterState implements ClusterState {
         return directory.getFileName().toString();
     }
 
+    boolean exists() {
+        return exists(recordFile().key());
+    }
+
+    private boolean exists(String stored) {
+        try {
+            return store.exists(stored);
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+    }
+
+    /// Returns the spec's file. With a shared store, this is a copy.
     public Path specFile() {
-        return directory.resolve("cluster.yaml");
+        return store.files(key(SPEC));
     }
 
-    private Path recordFile() {
-        return directory.resolve("record.json");
+    public void write(ClusterSpec spec) throws IOException {
+        var yaml = SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8);
+        store.changeFiles(key(SPEC), () -> DurableFiles.replace(directory.resolve(SPEC), yaml));
     }
 
-    /// Returns the file with the previous manager's identity. It exists only after recovery from an
-    /// escrow.
-    Path formerManager() {
-        return directory.resolve(MANAGER);
+    private StateRecord<ClusterRecord> recordFile() {
+        return new StateRecord<>(store, key("record.json"), ClusterRecord.class);
     }
 
     /// Returns the content of [#MANAGER] for an escrow.
     public byte[] manager() throws IOException {
-        var former = formerManager();
-        return Files.readAllBytes(
-                Files.exists(former)
-                        ? former
-                        : directory.resolve("../..").normalize().resolve(StateDirectory.IDENTITY));
+        var former = store.read(key(MANAGER));
+        return former.isPresent()
+                ? former.get()
+                : store.read(ManagerIdentity.KEY)
+                        .orElseThrow(
+                                () -> new NoSuchFileException(store.location(ManagerIdentity.KEY)));
     }
 
     /// Records that the cluster was destroyed before its restore was verified.
     public void markRestoreAbandoned() throws IOException {
-        DurableFiles.replace(restoreAbandonedFile(), new byte[0]);
+        store.write(key(RESTORE_ABANDONED), new byte[0], StateStore.Durability.SYNC);
     }
 
     public boolean restoreAbandoned() {
-        return Files.exists(restoreAbandonedFile());
-    }
-
-    private Path restoreAbandonedFile() {
-        return directory.resolve("restore-abandoned");
+        return exists(key(RESTORE_ABANDONED));
     }
 
     /// Returns a stamp that changes with the record.
-    public FileStamp recordStamp() throws IOException {
-        return FileStamp.of(recordFile());
+    public StateStamp recordStamp() throws IOException {
+        return recordFile().stamp();
+    }
+
+    /// Returns a stamp that changes with the spec.
+    public StateStamp specStamp() throws IOException {
+        return store.stamp(key(SPEC));
     }
 
     /// Returns stamps that change with the spec or the record.
-    public List<FileStamp> stamp() throws IOException {
-        return List.of(FileStamp.of(specFile()), recordStamp());
+    public List<StateStamp> stamp() throws IOException {
+        return List.of(specStamp(), recordStamp());
     }
 
     /// Returns whether this process may write here. It may not if the state directory belongs to a
     /// newer version or to another user, who could not read the new files.
     public boolean writable() {
         try {
-            StateDirectory.requireWritable(directory);
+            store.requireWritable();
             return true;
         } catch (OperatorException | IOException refused) {
             return false;
@@ -112,7 +175,7 @@ public final class FileClusterState implements ClusterState {
     }
 
     public Path pki() {
-        return directory.resolve("pki");
+        return store.files(key("pki"));
     }
 
     /// Returns the file for an etcd password that was given in the environment. It is not part of
@@ -138,12 +201,11 @@ public final class FileClusterState implements ClusterState {
     }
 
     public void write(KnownMembers members) throws IOException {
-        knownMembersFile().createDirectory().write(members);
+        knownMembersFile().write(members);
     }
 
-    private RecordFile<KnownMembers> knownMembersFile() {
-        return new RecordFile<>(
-                directory.resolve("records").resolve("members.json"), KnownMembers.class);
+    private StateRecord<KnownMembers> knownMembersFile() {
+        return record("members.json", KnownMembers.class);
     }
 
     public Path scratch() throws IOException {
@@ -152,24 +214,23 @@ public final class FileClusterState implements ClusterState {
 
     @Override
     public ClusterRecord record() throws IOException {
-        return StateDirectory.read(recordFile(), ClusterRecord.class);
+        return recordFile().require();
     }
 
     @Override
     public void write(ClusterRecord record) throws IOException {
-        new RecordFile<>(recordFile(), ClusterRecord.class).write(record);
+        recordFile().write(record);
     }
 
     @Override
     public Journal journal() throws IOException {
-        DurableFiles.directory(directory.resolve("journal"));
         return new Journal(journal);
     }
 
     @Override
     public LockManager locks() throws IOException {
-        return new FileLockManager(
-                DurableFiles.directory(directory.resolve("records")),
+        return store.locks(
+                key("records"),
                 () ->
                         journal().operations().stream()
                                 .flatMap(operation -> operation.entries().stream())
@@ -180,24 +241,22 @@ public final class FileClusterState implements ClusterState {
 
     @Override
     public Map<MemberId, Long> appliedIndexes() throws IOException {
-        var file = directory.resolve("records").resolve("indexes.json");
-        if (!Files.exists(file)) {
+        var file = record("indexes.json", Indexes.class);
+        if (!store.exists(file.key())) {
             return Map.of();
         }
         var byId = new TreeMap<MemberId, Long>();
         try {
-            StateDirectory.read(file, Indexes.class)
-                    .applied()
-                    .forEach((id, index) -> byId.put(MemberId.parse(id), index));
+            file.require().applied().forEach((id, index) -> byId.put(MemberId.parse(id), index));
         } catch (OperatorException | IllegalArgumentException damaged) {
-            throw indexesDamaged(file, damaged);
+            throw indexesDamaged(file.location(), damaged);
         }
         return byId;
     }
 
     /// Returns the error for a corrupt index file. Without the file, a rolled-back member could
     /// start and contradict its earlier acknowledgments. Only an operator can rule that out.
-    private static OperatorException indexesDamaged(Path file, RuntimeException cause) {
+    private static OperatorException indexesDamaged(String file, RuntimeException cause) {
         return new OperatorException(
                 Failure.FAILED,
                 ErrorCode.RECORD_DAMAGED,
@@ -212,29 +271,27 @@ public final class FileClusterState implements ClusterState {
     public void writeAppliedIndexes(Map<MemberId, Long> indexes) throws IOException {
         var applied = new TreeMap<String, Long>();
         indexes.forEach((id, index) -> applied.put(id.toString(), index));
-        new RecordFile<>(records().resolve("indexes.json"), Indexes.class)
-                .write(new Indexes(1, applied));
+        record("indexes.json", Indexes.class).write(new Indexes(1, applied));
     }
 
     @Override
     public Suspensions suspensions() throws IOException {
-        var file = directory.resolve("records").resolve("suspensions.json");
-        return Files.exists(file) ? StateDirectory.read(file, Suspensions.class) : Suspensions.NONE;
+        var file = record("suspensions.json", Suspensions.class);
+        return store.exists(file.key()) ? file.require() : Suspensions.NONE;
     }
 
     public void writeOrders(Suspensions suspensions) throws IOException {
-        new RecordFile<>(records().resolve("suspensions.json"), Suspensions.class)
-                .write(suspensions);
+        record("suspensions.json", Suspensions.class).write(suspensions);
     }
 
     @Override
     public Map<MemberId, MemberCondition> conditions() throws IOException {
-        var file = directory.resolve("records").resolve("conditions.json");
-        if (!Files.exists(file)) {
+        var file = record("conditions.json", Conditions.class);
+        if (!store.exists(file.key())) {
             return Map.of();
         }
         var byId = new TreeMap<MemberId, MemberCondition>();
-        StateDirectory.read(file, Conditions.class)
+        file.require()
                 .conditions()
                 .forEach((id, condition) -> byId.put(MemberId.parse(id), condition));
         return byId;
@@ -244,18 +301,15 @@ public final class FileClusterState implements ClusterState {
     public void writeConditions(Map<MemberId, MemberCondition> conditions) throws IOException {
         var byText = new TreeMap<String, MemberCondition>();
         conditions.forEach((id, condition) -> byText.put(id.toString(), condition));
-        new RecordFile<>(records().resolve("conditions.json"), Conditions.class)
-                .write(new Conditions(1, byText));
+        record("conditions.json", Conditions.class).write(new Conditions(1, byText));
     }
 
     /// Treats a corrupt file as missing. The next decision overwrites it.
     @Override
     public Optional<ReconcileStatus> reconcileStatus() throws IOException {
-        var file = directory.resolve("records").resolve("reconcile-status.json");
+        var file = record("reconcile-status.json", ReconcileStatus.class);
         try {
-            return Files.exists(file)
-                    ? Optional.of(StateDirectory.read(file, ReconcileStatus.class))
-                    : Optional.empty();
+            return store.exists(file.key()) ? Optional.of(file.require()) : Optional.empty();
         } catch (OperatorException damaged) {
             LOG.atWarn()
                     .addKeyValue("cluster", name())
@@ -267,12 +321,11 @@ public final class FileClusterState implements ClusterState {
 
     @Override
     public void write(ReconcileStatus status) throws IOException {
-        new RecordFile<>(records().resolve("reconcile-status.json"), ReconcileStatus.class)
-                .write(status);
+        record("reconcile-status.json", ReconcileStatus.class).write(status);
     }
 
     public EventLog eventLog() throws IOException {
-        return new EventLog(records().resolve("events.jsonl"));
+        return new EventLog(log("events.jsonl", ClusterEvent.class));
     }
 
     @Override
@@ -286,12 +339,8 @@ public final class FileClusterState implements ClusterState {
     }
 
     /// Locks the files to which holders of different roles append.
-    public FileLock appendLock() throws IOException {
-        return FileLock.of(records().resolve("append.lock"));
-    }
-
-    private Path records() throws IOException {
-        return DurableFiles.directory(directory.resolve("records"));
+    public Closeable appendLock() throws IOException {
+        return store.mutex(key("records/append.lock"));
     }
 
     record Conditions(int format, Map<String, MemberCondition> conditions) {}

@@ -1,4 +1,4 @@
-package dev.quorate.manager.state.file;
+package dev.quorate.manager.state.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.file.FileStateStore;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /// Tests the journal's file storage and its cache.
-class JournalFilesTest {
+class StoredJournalTest {
     private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
 
     @TempDir private Path directory;
@@ -31,7 +32,7 @@ class JournalFilesTest {
 
     @BeforeEach
     void openIt() {
-        journal = new Journal(new JournalFiles(directory));
+        journal = new Journal(new StoredJournal(new FileStateStore(directory), "."));
     }
 
     private Journal.Writer begin(String id) throws IOException {
@@ -81,7 +82,7 @@ class JournalFilesTest {
 
         suspended.intent(new PlanStep.StopMember("h1", "c-1"), "decided long ago", AT);
 
-        var other = new Journal(new JournalFiles(directory));
+        var other = new Journal(new StoredJournal(new FileStateStore(directory), "."));
         assertThat(other.open()).isEmpty();
         assertThat(other.operations())
                 .extracting(Operation::result)

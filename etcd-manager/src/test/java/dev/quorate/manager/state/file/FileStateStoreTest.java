@@ -11,14 +11,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-class FileStampTest {
+class FileStateStoreTest {
     @TempDir private Path directory;
 
     @Test
     void detectsReplacementWithSameSizeAndTime() throws IOException {
         var file = directory.resolve("record.json");
         DurableFiles.replace(file, new byte[] {1});
-        var before = FileStamp.of(file);
+        var before = new FileStateStore(directory).stamp("record.json");
         var time = Files.getLastModifiedTime(file);
 
         // Keep the first inode in use, so that the second file gets a different one.
@@ -26,7 +26,7 @@ class FileStampTest {
         DurableFiles.replace(file, new byte[] {2});
         Files.setLastModifiedTime(file, time);
 
-        assertThat(FileStamp.of(file)).isNotEqualTo(before);
+        assertThat(new FileStateStore(directory).stamp("record.json")).isNotEqualTo(before);
     }
 
     @Test
@@ -34,17 +34,18 @@ class FileStampTest {
         var file = directory.resolve("record.json");
         DurableFiles.replace(file, new byte[3]);
 
-        assertThat(FileStamp.of(file)).isEqualTo(FileStamp.of(file));
+        assertThat(new FileStateStore(directory).stamp("record.json"))
+                .isEqualTo(new FileStateStore(directory).stamp("record.json"));
     }
 
     @Test
     void stampsMissingFile() throws IOException {
         var file = directory.resolve("record.json");
-        var missing = FileStamp.of(file);
+        var missing = new FileStateStore(directory).stamp("record.json");
         DurableFiles.replace(file, new byte[0]);
 
-        assertThat(FileStamp.of(file)).isNotEqualTo(missing);
+        assertThat(new FileStateStore(directory).stamp("record.json")).isNotEqualTo(missing);
         Files.delete(file);
-        assertThat(FileStamp.of(file)).isEqualTo(missing);
+        assertThat(new FileStateStore(directory).stamp("record.json")).isEqualTo(missing);
     }
 }

@@ -1,8 +1,10 @@
-package dev.quorate.manager.state.file;
+package dev.quorate.manager.state.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.RecordLog;
+import dev.quorate.manager.state.file.FileStateStore;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +22,8 @@ class EventLogTest {
     @TempDir private Path directory;
 
     private EventLog eventLog() {
-        return new EventLog(directory.resolve("events.jsonl"));
+        return new EventLog(
+                new RecordLog<>(new FileStateStore(directory), "events.jsonl", ClusterEvent.class));
     }
 
     @Test

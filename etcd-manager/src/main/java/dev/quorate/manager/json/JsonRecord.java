@@ -1,0 +1,76 @@
+package dev.quorate.manager.json;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+
+import java.io.IOException;
+import java.util.Optional;
+
+/// One record that is stored as JSON.
+///
+/// The field names of the record are part of the stored format. `StoredFormatsTest` lists them.
+public interface JsonRecord<T> {
+    Class<T> type();
+
+    /// Describes where the record is stored, for messages.
+    String location();
+
+    /// Returns the stored JSON, or empty if there is none.
+    Optional<byte[]> bytes() throws IOException;
+
+    /// Thrown when a value exists but does not hold a valid record.
+    final class CorruptException extends IOException {
+        CorruptException(String location, JacksonException cause) {
+            super("%s is corrupt: %s".formatted(location, cause.getOriginalMessage()), cause);
+        }
+    }
+
+    /// Returns the record, or empty if it does not exist.
+    ///
+    /// @throws CorruptException if the file is not valid
+    default Optional<T> read() throws IOException {
+        try {
+            return bytes().map(json ->
+                    JsonFormat.mapper()
+                            .readerFor(type())
+                            .with(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+                            .readValue(json));
+        } catch (JacksonException invalid) {
+            throw new CorruptException(location(), invalid);
+        }
+    }
+
+    /// Reads a record that the operator must repair if it is corrupt.
+    ///
+    /// @throws OperatorException [ErrorCode#RECORD_DAMAGED] with that remedy
+    default Optional<T> read(String remedy) throws IOException {
+        try {
+            return read();
+        } catch (CorruptException corrupt) {
+            throw new OperatorException(
+                    Failure.FAILED,
+                    ErrorCode.RECORD_DAMAGED,
+                    String.valueOf(corrupt.getMessage()),
+                    "Nothing was changed.",
+                    remedy,
+                    corrupt);
+        }
+    }
+
+    /// Reads a record that is only a cache: a corrupt file counts as missing.
+    default Optional<T> readIfValid() throws IOException {
+        try {
+            return read();
+        } catch (CorruptException _) {
+            return Optional.empty();
+        }
+    }
+
+    static byte[] json(Object value) {
+        return JsonFormat.mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(value);
+    }
+}

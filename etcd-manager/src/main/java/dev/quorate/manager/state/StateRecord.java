@@ -1,0 +1,42 @@
+package dev.quorate.manager.state;
+
+import dev.quorate.manager.json.JsonRecord;
+
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.Optional;
+
+/// A key in a [StateStore] that holds one record as JSON.
+public record StateRecord<T>(StateStore store, String key, Class<T> type) implements JsonRecord<T> {
+    @Override
+    public String location() {
+        return store.location(key);
+    }
+
+    @Override
+    public Optional<byte[]> bytes() throws IOException {
+        return store.read(key);
+    }
+
+    /// Reads a record that cannot be rebuilt if it is corrupt.
+    public Optional<T> readEssential() throws IOException {
+        return read("restore the file from a copy; the clusters keep running without it");
+    }
+
+    /// Reads a record that must exist.
+    public T require() throws IOException {
+        return readEssential().orElseThrow(() -> new NoSuchFileException(location()));
+    }
+
+    public void write(T value) throws IOException {
+        write(value, StateStore.Durability.SYNC);
+    }
+
+    public void write(T value, StateStore.Durability durability) throws IOException {
+        store.write(key, JsonRecord.json(value), durability);
+    }
+
+    public StateStamp stamp() throws IOException {
+        return store.stamp(key);
+    }
+}

@@ -1,0 +1,210 @@
+package dev.quorate.manager.state.directory;
+
+import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.ManagerIdentity;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.file.FileStateStore;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/// The manager's state: a [StateStore] for what managers share, and `$QUORATE_HOME` for the files
+/// of this machine. By default, the store is the same directory.
+///
+/// State that a newer version has written can be read but not written.
+public final class StateDirectory {
+    private static final String OTHER_STORE = "store-";
+    private static final String CLUSTERS = "clusters";
+    private static final String RETIRED = "retired";
+
+    private final Path root;
+    private final StateStore store;
+
+    /// Empty until the state is created, then cached.
+    private volatile Optional<ManagerIdentity> identity;
+
+    /// @param root the directory for the files of this machine
+    public StateDirectory(Path root, StateStore store) throws IOException {
+        this.root = root;
+        this.store = store;
+        this.identity = identity(ManagerIdentity.KEY).readEssential();
+    }
+
+    /// Opens a state directory that is its own store. A missing directory reads as empty and is
+    /// created by the first write.
+    ///
+    /// @throws OperatorException if this user may not read it
+    public static StateDirectory open(Path root) throws IOException {
+        return new StateDirectory(root, FileStateStore.open(root));
+    }
+
+    private StateRecord<ManagerIdentity> identity(String key) {
+        return new StateRecord<>(store, key, ManagerIdentity.class);
+    }
+
+    private ManagerIdentity ensureCreated() throws IOException {
+        if (identity.isEmpty()) {
+            var stored = identity(ManagerIdentity.KEY);
+            try (var _ = store.mutex("state.lock")) {
+                if (!store.exists(stored.key())) {
+                    stored.write(
+                            new ManagerIdentity(
+                                    ManagerIdentity.FORMAT, UUID.randomUUID().toString()));
+                }
+            }
+            identity = Optional.of(stored.require());
+        }
+        return identity.orElseThrow();
+    }
+
+    public StateStore stateStore() {
+        return store;
+    }
+
+    public Path root() {
+        return root;
+    }
+
+    public String managerUid() throws IOException {
+        return ensureCreated().managerUid();
+    }
+
+    /// Returns the manager ID that a cluster's hosts expect. After recovery from an escrow, that is
+    /// the previous manager's ID.
+    public String managerUid(StoredClusterState cluster) throws IOException {
+        var former = identity(cluster.key(StoredClusterState.MANAGER)).readEssential();
+        return former.isPresent() ? former.get().managerUid() : managerUid();
+    }
+
+    /// Returns the locks that allow only one daemon per state directory.
+    public LockManager daemonLocks() throws IOException {
+        ensureCreated();
+        return store.locks("daemon", () -> 0);
+    }
+
+    /// Returns scratch space for backups of clusters that are not managed here.
+    public Path scratch() throws IOException {
+        return DurableFiles.directoryOfOwner(root.resolve("scratch"));
+    }
+
+    /// Returns the parent of the drills' state directories.
+    public Path drills() throws IOException {
+        return DurableFiles.directory(root.resolve("drills"));
+    }
+
+    /// Returns the state directories of running and killed drills.
+    public List<StateDirectory> drillDirectories() throws IOException {
+        var drills = root.resolve("drills");
+        if (!Files.isDirectory(drills)) {
+            return List.of();
+        }
+        var directories = new ArrayList<StateDirectory>();
+        try (var places = Files.newDirectoryStream(drills, Files::isDirectory)) {
+            for (var place : places) {
+                directories.add(open(place));
+            }
+        }
+        return directories;
+    }
+
+    /// Returns the default backup store.
+    public Path store() {
+        return root.resolve("store");
+    }
+
+    /// Returns a default backup store that has no backups of an earlier cluster with this name.
+    public Path storeFor(String newCluster) {
+        var place = store();
+        for (int next = 2; Files.exists(place.resolve(newCluster)); next++) {
+            place = root.resolve(OTHER_STORE + next);
+        }
+        return place;
+    }
+
+    /// Returns whether a directory is an additional store chosen by [#storeFor].
+    public boolean isAssignedStore(Path place) {
+        return place.startsWith(root) && root.relativize(place).toString().startsWith(OTHER_STORE);
+    }
+
+    /// Lists the names of all registered clusters, including destroyed ones.
+    public List<String> clusters() throws IOException {
+        return store.list(CLUSTERS).stream().filter(name -> cluster(name).isPresent()).toList();
+    }
+
+    /// @param name untrusted input; an invalid cluster name is never resolved as a path
+    public Optional<StoredClusterState> cluster(String name) {
+        return Optional.of(name)
+                .filter(DnsLabel::isValid)
+                .map(this::clusterDirectory)
+                .filter(StoredClusterState::exists);
+    }
+
+    /// Returns the state of a cluster that may not exist yet.
+    ///
+    /// @param name a valid cluster name
+    public StoredClusterState clusterDirectory(String name) {
+        return at(CLUSTERS + "/" + name);
+    }
+
+    private StoredClusterState at(String key) {
+        return new StoredClusterState(store, key, root.resolve(key));
+    }
+
+    /// Creates a cluster's directory. The caller writes its record.
+    public StoredClusterState newCluster(String name) throws IOException {
+        ensureCreated();
+        var cluster = clusterDirectory(name);
+        DurableFiles.directory(cluster.directory());
+        return cluster;
+    }
+
+    /// Moves a destroyed cluster's state so that its name can be reused.
+    ///
+    /// @return the new location of its files on this machine
+    public Path retire(String name, String uid) throws IOException {
+        var from = CLUSTERS + "/" + name;
+        var to = String.join("/", RETIRED, uid, name);
+        store.move(from, to);
+        // A shared store does not have the spool.
+        if (Files.exists(root.resolve(from)) && !Files.exists(root.resolve(to))) {
+            DurableFiles.directory(root.resolve(RETIRED).resolve(uid));
+            DurableFiles.rename(root.resolve(from), root.resolve(to));
+        }
+        return root.resolve(to);
+    }
+
+    /// Returns the destroyed clusters whose name has been reused.
+    public List<StoredClusterState> retired(String name) throws IOException {
+        return store.list(RETIRED).stream()
+                .map(uid -> at(String.join("/", RETIRED, uid, name)))
+                .filter(StoredClusterState::exists)
+                .toList();
+    }
+
+    /// Locks port allocation, from choosing ports until they are saved in a spec. Take this lock
+    /// before [#lock()], never after it.
+    public Closeable lockPorts() throws IOException {
+        return mutex("ports.lock");
+    }
+
+    /// Locks the state for changes such as registering a cluster name.
+    public Closeable lock() throws IOException {
+        return mutex("state.lock");
+    }
+
+    private Closeable mutex(String key) throws IOException {
+        ensureCreated();
+        store.requireWritable();
+        return store.mutex(key);
+    }
+}
