@@ -7,8 +7,8 @@ import dev.quorate.app.status.DataComparison;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
@@ -254,7 +254,7 @@ class InPlaceIT {
             quorate.run(words("dr recover-quorum -c dev --from dev-1"))
                     .expectRefusal(2, "dev-1: the data is missing");
 
-            var comparison = DataComparison.file(state()).createDirectory();
+            var comparison = DataComparison.file(state());
             comparison.write(
                     new DataComparison(DataComparison.FORMAT, Instant.now(), 1, List.of(id), true));
             assertThat(quorate.succeed(words("dr recover-quorum -c dev --dry-run")).err())
@@ -267,7 +267,7 @@ class InPlaceIT {
                                                             + " dev-3"))
                                     .err())
                     .contains("from dev-3, served as");
-            Files.delete(comparison.path());
+            comparison.store().delete(comparison.key());
             var plan = quorate.succeed(words("dr recover-quorum -c dev --dry-run -o json")).json();
             assertThat(plan.path("source").asString()).isEqualTo("dev-3");
             assertThat(revision(plan, "dev-3")).isGreaterThan(revision(plan, "backup"));
