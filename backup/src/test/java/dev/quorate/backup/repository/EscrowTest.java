@@ -44,7 +44,9 @@ class EscrowTest {
         Files.writeString(directory.resolve("records/indexes.json"), "x".repeat(513));
         Files.writeString(directory.resolve("records/segments"), "a cache");
         Files.writeString(directory.resolve("scratch/large.db"), "not this");
-        var state = new StoredClusterState(directory);
+        var state =
+                StateDirectory.open(directory.resolve("../..").normalize())
+                        .clusterDirectory(directory.getFileName().toString());
         state.write(
                 new ClusterRecord(
                         ClusterRecord.FORMAT,
