@@ -8,17 +8,20 @@ import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.local.ProcessStart;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
 /// Grants each role to one process at a time.
 ///
-/// A lock is free as soon as its process dies, or after three seconds without a heartbeat if the
-/// process hangs. Taking a lock increments its epoch. A holder checks the epoch before each side
-/// effect and stops if it has lost the lock.
+/// In files, a lock is free as soon as its process dies, or after three seconds without a heartbeat
+/// if the process hangs. In etcd, it is free when the process's lease expires. Taking a lock
+/// increments its epoch. A holder checks the epoch before each side effect and stops if it has lost
+/// the lock.
 public interface LockManager {
-    /// A holder without a heartbeat for this long is considered hung.
+    /// In files, a holder without a heartbeat for this long is considered hung.
     Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
 
     /// Takes a lock without waiting.
@@ -55,14 +58,14 @@ public interface LockManager {
         return new OperatorException(
                 Failure.BUSY,
                 ErrorCode.CLUSTER_BUSY,
-                "the cluster is locked: %s by %s (pid %d, since %s)"
+                "the cluster is locked: %s by %s (%s, since %s)"
                         .formatted(
                                 holder.command(),
                                 holder.user(),
-                                holder.pid(),
+                                holder.process(),
                                 Text.time(holder.since())),
                 "Nothing was changed.",
-                holder.yields()
+                holder.yields() || !holder.onThisMachine()
                         ? "run the same command again with --wait"
                         : "run the same command again with --wait\nkill %d  # to stop the other command instead"
                                 .formatted(holder.pid()));
@@ -73,8 +76,7 @@ public interface LockManager {
         return new OperatorException(
                 Failure.BUSY,
                 ErrorCode.LOCK_LOST,
-                "lost the lock: another process took over after %s without a heartbeat"
-                        .formatted(Text.duration(HEARTBEAT_TIMEOUT)),
+                "lost the lock: this process missed its heartbeats, so another may have taken over",
                 "The next step was not started.",
                 "quorate cluster history NAME");
     }
@@ -96,6 +98,7 @@ public interface LockManager {
     ///   unavailable
     /// @param namespace the pid namespace
     /// @param yields whether it yields the lock to commands, as the daemon does
+    /// @param machine the host name; empty in the records of earlier versions
     record Holder(
             String command,
             long pid,
@@ -105,9 +108,45 @@ public interface LockManager {
             boolean yields,
             long epoch,
             Instant since,
-            boolean released) {
+            boolean released,
+            Optional<String> machine) {
+        /// Describes this process.
+        public static Holder self(String command, String user, boolean yields, long epoch) {
+            long pid = ProcessHandle.current().pid();
+            return new Holder(
+                    command,
+                    pid,
+                    ProcessStart.of(pid),
+                    ProcessStart.namespace(),
+                    user,
+                    yields,
+                    epoch,
+                    Instant.now(),
+                    false,
+                    Optional.of(thisMachine()));
+        }
+
+        /// Returns the host name of this machine, without a DNS lookup.
+        public static String thisMachine() {
+            try {
+                return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+            } catch (IOException _) {
+                return "unknown";
+            }
+        }
+
+        public boolean onThisMachine() {
+            return machine.map(thisMachine()::equals).orElse(true);
+        }
+
+        /// Returns `pid 7`, or `pid 7 on HOST` for another machine.
+        public String process() {
+            return "pid " + pid + (onThisMachine() ? "" : " on " + machine.orElseThrow());
+        }
+
         public Holder asReleased() {
-            return new Holder(command, pid, started, namespace, user, yields, epoch, since, true);
+            return new Holder(
+                    command, pid, started, namespace, user, yields, epoch, since, true, machine);
         }
     }
 

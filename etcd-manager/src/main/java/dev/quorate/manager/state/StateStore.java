@@ -82,6 +82,15 @@ public interface StateStore extends AutoCloseable {
     /// @throws OperatorException if this process must not write here
     void requireWritable() throws IOException;
 
+    /// Serves all further reads from a copy in memory that follows the store, for a process that
+    /// polls. Reads then continue while a shared store is unavailable.
+    default void cache() throws IOException {}
+
+    /// Returns why the store is unavailable now, if it is. Does not block.
+    default Optional<String> problem() {
+        return Optional.empty();
+    }
+
     @Override
     void close();
 }

@@ -99,7 +99,8 @@ record ModelLocks(World world, SimulatedProcess program, ModelStateDirectory sta
                 yields,
                 epoch,
                 world.wall(),
-                false);
+                false,
+                Optional.empty());
     }
 
     @Override

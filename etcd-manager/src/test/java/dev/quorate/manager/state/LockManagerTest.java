@@ -86,7 +86,8 @@ class LockManagerTest {
                                 false,
                                 epoch,
                                 beat,
-                                false));
+                                false,
+                                Optional.empty()));
         Files.setLastModifiedTime(file(epoch), FileTime.from(beat));
     }
 

@@ -99,7 +99,7 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
 
     private void requestYield(Role role, String what, String user) throws IOException {
         new RecordFile<>(directory.resolve(claim(role)), Holder.class)
-                .write(self(what, user, false, 0));
+                .write(Holder.self(what, user, false, 0));
     }
 
     @Override
@@ -118,7 +118,7 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
             throw LockManager.busy(current.get());
         }
         long last = current.isPresent() ? current.get().epoch() : past(role);
-        var mine = self(what, user, yields, last + 1);
+        var mine = Holder.self(what, user, yields, last + 1);
         var file = file(role, mine.epoch());
         if (!create(file, mine)) {
             throw LockManager.busy(current(role).orElse(mine));
@@ -165,20 +165,6 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
         }
         long highest = past.highestEpoch();
         return epochs(role).isEmpty() ? highest : 0;
-    }
-
-    private static Holder self(String what, String user, boolean yields, long epoch) {
-        var self = ProcessHandle.current();
-        return new Holder(
-                what,
-                self.pid(),
-                ProcessStart.of(self.pid()),
-                ProcessStart.namespace(),
-                user,
-                yields,
-                epoch,
-                Instant.now(),
-                false);
     }
 
     @Override
@@ -310,7 +296,11 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
         public void raiseAbove(long seen) throws IOException {
             check();
             var raised =
-                    self(mine.command(), mine.user(), mine.yields(), Math.max(seen, epoch()) + 1);
+                    Holder.self(
+                            mine.command(),
+                            mine.user(),
+                            mine.yields(),
+                            Math.max(seen, epoch()) + 1);
             var next = file(role, raised.epoch());
             if (!create(next, raised)) {
                 throw LockManager.lockLost();
