@@ -145,6 +145,11 @@ public record CaRotation(ClusterPki pki) {
     /// after an interruption, and never goes back to an earlier phase of the same command.
     public void enter(Phase wanted, String cluster, ClusterPki.Validity validity, Instant now)
             throws IOException {
+        pki.change(() -> write(wanted, cluster, validity, now));
+    }
+
+    private void write(Phase wanted, String cluster, ClusterPki.Validity validity, Instant now)
+            throws IOException {
         requireAllowed(wanted, cluster);
         var current = phase();
         if (wanted == Phase.NONE) {

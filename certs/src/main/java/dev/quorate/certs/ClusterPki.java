@@ -35,9 +35,21 @@ public final class ClusterPki {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
     private final Path directory;
+    private final Storage storage;
 
-    private ClusterPki(Path directory) {
+    private ClusterPki(Path directory, Storage storage) {
         this.directory = directory;
+        this.storage = storage;
+    }
+
+    /// Changes files in the directory.
+    public interface Change {
+        void run() throws IOException;
+    }
+
+    /// Runs a change, and stores its result if the directory is a copy. Calls may be nested.
+    public interface Storage {
+        void apply(Change change) throws IOException;
     }
 
     /// The certificate lifetimes for a new cluster.
@@ -121,11 +133,16 @@ public final class ClusterPki {
     ///
     /// @throws OperatorException if the directory does not exist
     public static ClusterPki open(Path directory) {
+        return open(directory, Change::run);
+    }
+
+    /// Opens a directory whose changes must go through `storage`.
+    public static ClusterPki open(Path directory, Storage storage) {
         if (!Files.isDirectory(directory)) {
             throw FileProblem.CERT_FILE_MISSING.at(
                     directory, "is missing", "restore the directory from a copy");
         }
-        return new ClusterPki(directory);
+        return new ClusterPki(directory, storage);
     }
 
     /// Issues or renews both pairs of a member; the paths never change. The pairs are replaced one
@@ -141,6 +158,17 @@ public final class ClusterPki {
 
     /// Issues both pairs of a member, with further names in the server certificate only.
     public MemberFiles issueMember(
+            String member,
+            List<AlternativeName> names,
+            List<AlternativeName> extraNames,
+            Duration validity,
+            Instant now)
+            throws IOException {
+        change(() -> writeMember(member, names, extraNames, validity, now));
+        return member(member);
+    }
+
+    private void writeMember(
             String member,
             List<AlternativeName> names,
             List<AlternativeName> extraNames,
@@ -165,7 +193,6 @@ public final class ClusterPki {
                                 now);
         files.peer().write(peer);
         files.server().write(server);
-        return files;
     }
 
     /// Issues or renews a client certificate; the path never changes. The certificate has no
@@ -195,22 +222,29 @@ public final class ClusterPki {
     public KeyPairDirectory issueClient(String client, String user, Duration validity, Instant now)
             throws IOException {
         var files = client(client);
-        files.write(
-                rotation()
-                        .issue(
-                                CLIENT_CA,
-                                new CertificateRequest(user, List.of(), validity),
-                                !client.equals(OWN_CLIENT),
-                                now));
+        change(() ->
+                files.write(
+                        rotation()
+                                .issue(
+                                        CLIENT_CA,
+                                        new CertificateRequest(user, List.of(), validity),
+                                        !client.equals(OWN_CLIENT),
+                                        now)));
         return files;
     }
 
     /// Deletes the pairs of a permanently removed member.
     public void deleteMember(String member) throws IOException {
         var gone = members().resolve(checkedName("member", member));
-        if (Files.isDirectory(gone)) {
-            DurableWrite.apply(DurableWrite.delete(gone));
-        }
+        change(() -> {
+            if (Files.isDirectory(gone)) {
+                DurableWrite.apply(DurableWrite.delete(gone));
+            }
+        });
+    }
+
+    void change(Change change) throws IOException {
+        storage.apply(change);
     }
 
     /// Returns the location of a member's pairs, which may not exist yet.

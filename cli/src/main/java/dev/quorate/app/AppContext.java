@@ -20,6 +20,7 @@ import dev.quorate.manager.state.directory.StateDirectory;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -54,6 +55,19 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
 
     public StateDirectory stateDirectory() throws IOException {
         return StateDirectory.open(stateRoot());
+    }
+
+    /// Returns [#stateRoot] for SSH connections, with the host keys that other machines have
+    /// trusted.
+    public Path sshRoot() {
+        if (!variables.getOrDefault("QUORATE_STATE", "").isEmpty()) {
+            try {
+                var _ = stateDirectory().stateStore().files(StateDirectory.KNOWN_HOSTS);
+            } catch (IOException unreadable) {
+                throw new UncheckedIOException(unreadable);
+            }
+        }
+        return stateRoot();
     }
 
     public ClusterRegistry clusters() throws IOException {

@@ -13,6 +13,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,6 +45,8 @@ record ArchiverContext(
     }
 
     /// Creates an archiver that is ready to run.
+    ///
+    /// @param spool any name other than `spool` selects the directory of another manager
     Archiver archiver(String spool, ArchiveSettings settings) {
         return new Archiver(
                 new ArchiverSetup(
@@ -57,8 +60,8 @@ record ArchiverContext(
                         log(),
                         "store",
                         key,
-                        new ChainKeys(root.resolve("chains"), recipients),
-                        root.resolve(spool),
+                        new ChainKeys(new StoredClusterState(root), recipients),
+                        new StoredClusterState(spool.equals("spool") ? root : root.resolve(spool)),
                         () -> {},
                         settings,
                         InstantSource.system()));

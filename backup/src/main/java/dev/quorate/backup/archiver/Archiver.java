@@ -17,6 +17,7 @@ import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.RevisionCheck;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ArchiverStatus.State;
+import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 
@@ -93,12 +94,14 @@ public final class Archiver {
     public Archiver(ArchiverSetup setup, ChangeListener listener) {
         this.listener = listener;
         this.setup = setup;
-        this.spool = new Spool(setup.spool(), setup.storeIdentity());
+        this.spool = new Spool(setup.state(), setup.storeIdentity());
         this.progress = new ArchiverProgress(spool);
         this.resolver = new ResumePointResolver(setup, spool, progress);
         this.leases = new LeaseTtlFetcher(setup.watchClient(), setup.clock(), setup.settings());
         this.uploader = new SegmentUploader(spool, setup.log(), setup.gate(), progress);
-        this.cleaner = new MergedSegmentCleaner(setup.log(), setup.gate(), setup.spool());
+        this.cleaner =
+                new MergedSegmentCleaner(
+                        setup.log(), setup.gate(), SpoolState.directory(setup.state()));
     }
 
     /// Returns the current status. Thread-safe.

@@ -11,8 +11,8 @@ import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
-import java.nio.file.Path;
 import java.time.InstantSource;
 
 /// The dependencies of an [Archiver]. The caller closes them.
@@ -21,7 +21,7 @@ import java.time.InstantSource;
 /// @param lineage the lineage in which the cluster was created or restored
 /// @param storeIdentity identifies the store behind `backups` and `log`
 /// @param chains provides the encryption settings
-/// @param spool a local directory on persistent storage, used by one archiver at a time
+/// @param state has the spool, which one archiver uses at a time
 /// @param gate called before each write to the store; may throw
 public record ArchiverSetup(
         String uid,
@@ -35,7 +35,7 @@ public record ArchiverSetup(
         String storeIdentity,
         SigningKey key,
         ChainKeys chains,
-        Path spool,
+        StoredClusterState state,
         Gate gate,
         ArchiveSettings settings,
         InstantSource clock) {

@@ -9,7 +9,6 @@ import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ChainKeys;
-import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
@@ -90,7 +89,7 @@ public final class ClusterArchiver implements AutoCloseable {
                         context.storeAddress().identity(),
                         key,
                         ChainKeys.of(cluster),
-                        SpoolState.directory(cluster.state()),
+                        cluster.state(),
                         context.gate(),
                         settings,
                         context.clock());

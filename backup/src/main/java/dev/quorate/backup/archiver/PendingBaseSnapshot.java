@@ -1,26 +1,22 @@
 package dev.quorate.backup.archiver;
 
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.status.SpoolState;
-import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
-import java.util.Objects;
 import java.util.Optional;
 
 /// Records that a chain started without its base snapshot, so that the snapshot is still taken
 /// after a crash.
 public final class PendingBaseSnapshot {
-    private final Path file;
+    private final StateStore store;
+    private final String key;
 
-    /// @param spool the spool directory
-    PendingBaseSnapshot(Path spool) {
-        this.file = spool.resolve("pending-snapshot");
+    PendingBaseSnapshot(StoredClusterState state) {
+        this.store = state.store();
+        this.key = state.key("spool/pending-snapshot");
     }
 
     /// @param kept the last restorable revision before the chain
@@ -30,31 +26,27 @@ public final class PendingBaseSnapshot {
 
     /// Returns the pending base snapshot of a cluster, if any.
     public static Optional<Due> due(StoredClusterState state) throws IOException {
-        return new PendingBaseSnapshot(SpoolState.directory(state)).due();
+        return new PendingBaseSnapshot(state).due();
     }
 
     Optional<Due> due() throws IOException {
-        try {
-            var lines = Files.readAllLines(file);
-            return Optional.of(
-                    new Due(
-                            new LineageId(lines.get(0)),
-                            Long.parseLong(lines.get(1)),
-                            Long.parseLong(lines.get(2)),
-                            lines.get(3)));
-        } catch (NoSuchFileException none) {
-            return Optional.empty();
-        }
+        return store.read(key)
+                .filter(bytes -> bytes.length > 0)
+                .map(bytes -> new String(bytes, StandardCharsets.UTF_8).lines().toList())
+                .map(lines ->
+                        new Due(
+                                new LineageId(lines.get(0)),
+                                Long.parseLong(lines.get(1)),
+                                Long.parseLong(lines.get(2)),
+                                lines.get(3)));
     }
 
     synchronized void needed(Due due) throws IOException {
-        DurableFiles.directory(
-                Objects.requireNonNull(file.getParent(), "the file is in the spool directory"));
-        DurableFiles.replace(
-                file,
-                "%s\n%d\n%d\n%s\n"
-                        .formatted(due.lineage(), due.kept(), due.start(), due.reason())
-                        .getBytes(StandardCharsets.UTF_8));
+        write("%s\n%d\n%d\n%s\n".formatted(due.lineage(), due.kept(), due.start(), due.reason()));
+    }
+
+    private void write(String text) throws IOException {
+        store.write(key, text.getBytes(StandardCharsets.UTF_8), StateStore.Durability.DEFERRED);
     }
 
     /// Deletes the record unless a newer chain has replaced it in the meantime.
@@ -65,6 +57,11 @@ public final class PendingBaseSnapshot {
     }
 
     synchronized void clear() throws IOException {
-        Files.deleteIfExists(file);
+        if (!store.shared()) {
+            store.delete(key);
+        } else if (due().isPresent()) {
+            // Unlike a deletion, a write can be deferred while the state is unavailable.
+            write("");
+        }
     }
 }

@@ -64,7 +64,7 @@ final class ResumePointResolver {
         this.spool = spool;
         this.progress = progress;
         this.recovery = new SpoolRecovery(spool, setup.key().verifyingKey());
-        this.pendingSnapshot = new PendingBaseSnapshot(setup.spool());
+        this.pendingSnapshot = new PendingBaseSnapshot(setup.state());
     }
 
     /// Returns the resume point for a newly started archiver.

@@ -6,8 +6,10 @@ import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
 import dev.quorate.backup.log.segment.SegmentFile;
 import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +34,7 @@ final class Spool {
     private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
     private static final String PARTIAL = ".partial";
 
+    private final StoredClusterState state;
     private final Path directory;
     private final String store;
     private final ReentrantLock lock = new ReentrantLock();
@@ -42,8 +45,9 @@ final class Spool {
     private long bytes;
 
     /// @param store the identity of the destination store
-    Spool(Path directory, String store) {
-        this.directory = directory;
+    Spool(StoredClusterState state, String store) {
+        this.state = state;
+        this.directory = SpoolState.directory(state);
         this.store = store;
     }
 
@@ -183,13 +187,13 @@ final class Spool {
 
     /// Advances the watermark after a segment passed the read-back check.
     void published(LocalSegment next) throws IOException {
-        ArchiveWatermark.add(directory, store, next);
+        ArchiveWatermark.add(state, store, next);
     }
 
     /// Returns the last uploaded revision of a lineage if the last upload went to another store,
     /// otherwise 0.
     long storedElsewhere(LineageId lineage) throws IOException {
-        return ArchiveWatermark.read(directory)
+        return ArchiveWatermark.read(state)
                 .filter(watermark ->
                         watermark.lineage().equals(lineage.text()) && !watermark.isOf(store))
                 .map(ArchiveWatermark::revision)

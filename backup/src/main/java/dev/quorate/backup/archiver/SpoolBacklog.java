@@ -5,7 +5,6 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ChainKeys;
-import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -40,7 +39,7 @@ public final class SpoolBacklog {
         var backups = BackupRepository.open(store, cluster.name());
         backups.requireOwner(cluster.record().uid(), trusted);
         var log = ChangeLog.open(store, cluster.name(), trusted);
-        var spool = new Spool(SpoolState.directory(cluster.state()), address.identity());
+        var spool = new Spool(cluster.state(), address.identity());
         var left = spool.leftovers(trusted);
         if (!left.isEmpty()) {
             var lineage = backups.lineages(trusted).current(left.getFirst().lineage());

@@ -15,8 +15,8 @@ import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.ContentDigest;
-import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -42,9 +42,8 @@ import java.util.Optional;
 final class Escrow {
     private static final String RECORDS = "records";
 
-    /// All other files can be re-created or are specific to the machine.
-    private static final List<String> PARTS =
-            List.of("cluster.yaml", "record.json", "pki", "chains", RECORDS);
+    /// The parts other than records. The rest can be re-created or is specific to the machine.
+    private static final List<String> FILES = List.of("cluster.yaml", "pki", "chains");
 
     private static final String CACHE = RECORDS + "/segments";
 
@@ -57,19 +56,17 @@ final class Escrow {
     }
 
     /// Identifies the last upload. The escrow is unsigned and cannot be decrypted here, so its
-    /// digests are stored locally.
+    /// digests are stored in the state.
     ///
     /// @param content the digest of the plaintext and the recipients
     /// @param encrypted the digest of the encrypted object
     private record LastUpload(String content, ContentDigest encrypted) {
-        private static Path file(StoredClusterState state) {
-            return state.directory().resolve("escrow.sha256");
-        }
+        private static final String NAME = "escrow.sha256";
 
         static Optional<LastUpload> read(StoredClusterState state) throws IOException {
+            var bytes = state.store().read(state.key(NAME)).orElse(new byte[0]);
+            var parts = new String(bytes, StandardCharsets.ISO_8859_1).lines().toList();
             try {
-                var lines = Files.readString(file(state), StandardCharsets.ISO_8859_1).lines();
-                var parts = lines.toList();
                 return parts.size() == 3
                         ? Optional.of(
                                 new LastUpload(
@@ -77,18 +74,25 @@ final class Escrow {
                                         new ContentDigest(
                                                 parts.get(1), Long.parseLong(parts.get(2)))))
                         : Optional.empty();
-            } catch (NoSuchFileException | IllegalArgumentException none) {
+            } catch (IllegalArgumentException damaged) {
                 return Optional.empty();
             }
         }
 
         void write(StoredClusterState state) throws IOException {
-            var text = "%s\n%s\n%d\n".formatted(content, encrypted.sha256(), encrypted.bytes());
-            DurableFiles.replace(file(state), text.getBytes(StandardCharsets.ISO_8859_1));
+            write(state, "%s\n%s\n%d\n".formatted(content, encrypted.sha256(), encrypted.bytes()));
         }
 
         static void clear(StoredClusterState state) throws IOException {
-            DurableFiles.replace(file(state), new byte[0]);
+            write(state, "");
+        }
+
+        private static void write(StoredClusterState state, String text) throws IOException {
+            state.store()
+                    .write(
+                            state.key(NAME),
+                            text.getBytes(StandardCharsets.ISO_8859_1),
+                            StateStore.Durability.SYNC);
         }
     }
 
@@ -186,18 +190,26 @@ final class Escrow {
         var tar = new TarArchiveOutputStream(bytes, "UTF-8");
         add(tar, new TarArchiveEntry(StoredClusterState.MANAGER), cluster.manager());
         var state = cluster.directory();
-        for (var file : files(state)) {
+        for (var file : files(cluster)) {
             var name = state.relativize(file).toString();
             if (Files.isSymbolicLink(file)) {
                 var link = new TarArchiveEntry(name, TarArchiveEntry.LF_SYMLINK);
                 link.setLinkName(Files.readSymbolicLink(file).toString());
                 add(tar, link, new byte[0]);
             } else {
-                try {
-                    add(tar, new TarArchiveEntry(name), Files.readAllBytes(file));
-                } catch (NoSuchFileException gone) {
-                    requireTransient(state, file, gone);
-                }
+                add(tar, new TarArchiveEntry(name), Files.readAllBytes(file));
+            }
+        }
+        var records = new ArrayList<>(List.of("record.json"));
+        cluster.store()
+                .list(cluster.key(RECORDS))
+                .forEach(name -> records.add(RECORDS + "/" + name));
+        records.remove(CACHE);
+        for (var name : records) {
+            // The daemon deletes records and locks concurrently.
+            var content = cluster.store().read(cluster.key(name));
+            if (content.isPresent()) {
+                add(tar, new TarArchiveEntry(name), content.get());
             }
         }
         tar.finish();
@@ -217,10 +229,10 @@ final class Escrow {
 
     /// Lists the files to include. Symbolic links are included because they select the current
     /// version of each key pair.
-    private static List<Path> files(Path state) throws IOException {
+    private static List<Path> files(StoredClusterState state) throws IOException {
         var files = new ArrayList<Path>();
-        for (var part : PARTS) {
-            var at = state.resolve(part);
+        for (var part : FILES) {
+            var at = state.store().files(state.key(part));
             if (Files.exists(at)) {
                 Files.walkFileTree(
                         at,
@@ -228,7 +240,7 @@ final class Escrow {
                             @Override
                             public FileVisitResult visitFile(
                                     Path file, BasicFileAttributes attributes) {
-                                if (!partial(file) && !file.equals(state.resolve(CACHE))) {
+                                if (!partial(file)) {
                                     files.add(file);
                                 }
                                 return FileVisitResult.CONTINUE;
@@ -237,7 +249,7 @@ final class Escrow {
                             @Override
                             public FileVisitResult visitFileFailed(Path file, IOException problem)
                                     throws IOException {
-                                requireTransient(state, file, problem);
+                                requireTransient(file, problem);
                                 return FileVisitResult.CONTINUE;
                             }
                         });
@@ -247,12 +259,10 @@ final class Escrow {
         return files;
     }
 
-    /// Tolerates records and temporary files that disappear, since the daemon changes records and
-    /// locks concurrently. Any other missing file is an error, because recovery needs every key.
-    private static void requireTransient(Path state, Path file, IOException problem)
-            throws IOException {
-        if (!(problem instanceof NoSuchFileException)
-                || !(partial(file) || file.startsWith(state.resolve(RECORDS)))) {
+    /// Tolerates temporary files that disappear. Any other missing file is an error, because
+    /// recovery needs every key.
+    private static void requireTransient(Path file, IOException problem) throws IOException {
+        if (!(problem instanceof NoSuchFileException) || !partial(file)) {
             throw problem;
         }
     }

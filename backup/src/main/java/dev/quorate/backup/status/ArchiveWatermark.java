@@ -2,15 +2,15 @@ package dev.quorate.backup.status;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.LocalSegment;
-import dev.quorate.manager.json.RecordFile;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Optional;
 
-/// The last revision that this manager archived. It is stored locally, because a store that was
-/// rolled back would not reveal the loss.
+/// The last revision that this manager archived. It is in the state, because a backup store that
+/// was rolled back would not reveal the loss.
 ///
 /// @param revision the last revision that passed the read-back check
 /// @param store the identity of the store address
@@ -19,23 +19,20 @@ public record ArchiveWatermark(int format, String lineage, long revision, String
 
     /// Returns empty if nothing was archived from here or the file is corrupt.
     public static Optional<ArchiveWatermark> read(StoredClusterState state) throws IOException {
-        return read(SpoolState.directory(state));
-    }
-
-    public static Optional<ArchiveWatermark> read(Path spool) throws IOException {
-        return file(spool).readIfValid();
+        return file(state).readIfValid();
     }
 
     /// Records an uploaded segment. For the same lineage and store, the revision never decreases.
-    public static void add(Path spool, String store, LocalSegment published) throws IOException {
+    public static void add(StoredClusterState state, String store, LocalSegment published)
+            throws IOException {
         var here = published.lineage().text();
         var before =
-                read(spool)
+                read(state)
                         .filter(watermark ->
                                 watermark.lineage().equals(here) && watermark.isOf(store));
         if (before.isEmpty() || before.get().revision() < published.last()) {
             var watermark = new ArchiveWatermark(FORMAT, here, published.last(), store);
-            file(spool).write(watermark);
+            file(state).write(watermark, StateStore.Durability.DEFERRED);
         }
     }
 
@@ -48,7 +45,8 @@ public record ArchiveWatermark(int format, String lineage, long revision, String
         return new LineageId(lineage);
     }
 
-    private static RecordFile<ArchiveWatermark> file(Path spool) {
-        return new RecordFile<>(spool.resolve("archived.json"), ArchiveWatermark.class);
+    private static StateRecord<ArchiveWatermark> file(StoredClusterState state) {
+        return new StateRecord<>(
+                state.store(), state.key("spool/archived.json"), ArchiveWatermark.class);
     }
 }

@@ -18,28 +18,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Stores the chain keys of an encrypted archive locally, because only the recipients can read them
-/// from the store. If a key is lost, a new chain starts from a snapshot.
+/// Stores the chain keys of an encrypted archive in the state, because only the recipients can read
+/// them from the store. If a key is lost, a new chain starts from a snapshot.
 ///
 /// Each lineage has one file: the key in hexadecimal, then one line per recipient.
 public final class ChainKeys {
     private static final HexFormat HEX = HexFormat.of();
+    private static final String DIRECTORY = "chains";
 
-    private final Path directory;
+    private final StoredClusterState state;
     private final AgeRecipients recipients;
 
-    /// @param directory created on demand with mode 0700
     /// @param recipients the age recipients, or none for an unencrypted archive
-    public ChainKeys(Path directory, AgeRecipients recipients) {
-        this.directory = directory;
+    public ChainKeys(StoredClusterState state, AgeRecipients recipients) {
+        this.state = state;
         this.recipients = recipients;
     }
 
     /// Returns the chain keys of a managed cluster.
     public static ChainKeys of(Cluster cluster) throws IOException {
         return new ChainKeys(
-                directory(cluster.state()),
-                new AgeRecipients(cluster.spec().backup().recipients()));
+                cluster.state(), new AgeRecipients(cluster.spec().backup().recipients()));
     }
 
     /// Returns a lookup of the existing keys, regardless of the current recipients. It never
@@ -60,19 +59,25 @@ public final class ChainKeys {
         if (!recipients.any()) {
             return SegmentEncryption.NONE;
         }
+        var directory = directory(state);
         var file = file(directory, lineage);
-        var known = read(file);
-        if (known.isPresent()) {
-            return new SegmentEncryption(known.get(), recipients);
+        if (read(file).isEmpty()) {
+            state.store().changeFiles(state.key(DIRECTORY), () -> create(directory, file));
+        }
+        return new SegmentEncryption(read(file).orElseThrow(), recipients);
+    }
+
+    private void create(Path directory, Path file) throws IOException {
+        // Another manager may have stored a key since the last read.
+        if (read(file).isPresent()) {
+            return;
         }
         var lines = new ArrayList<String>();
-        var fresh = ChainKey.random();
-        lines.add(HEX.formatHex(fresh.bytes()));
+        lines.add(HEX.formatHex(ChainKey.random().bytes()));
         lines.addAll(sorted());
         DurableFiles.directory(directory);
         DurableFiles.replace(
                 file, (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII));
-        return new SegmentEncryption(fresh, recipients);
     }
 
     private Optional<ChainKey> read(Path file) throws IOException {
@@ -94,7 +99,7 @@ public final class ChainKeys {
     }
 
     private static Path directory(StoredClusterState state) {
-        return state.directory().resolve("chains");
+        return state.store().files(state.key(DIRECTORY));
     }
 
     private static Path file(Path directory, LineageId lineage) {

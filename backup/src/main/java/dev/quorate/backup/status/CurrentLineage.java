@@ -3,6 +3,7 @@ package dev.quorate.backup.status;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -39,7 +40,7 @@ public record CurrentLineage(int format, String lineage, Instant since, Optional
         if (current.change().isPresent()) {
             state.append(ClusterEvent.of(now, "lineage", current.change().get(), user));
         }
-        file(state).write(current);
+        file(state).write(current, StateStore.Durability.DEFERRED);
         return current.change();
     }
 

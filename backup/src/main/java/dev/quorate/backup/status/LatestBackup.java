@@ -8,6 +8,7 @@ import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -87,7 +88,7 @@ public record LatestBackup(
                                 .filter(other -> !other.isIn(store))
                                 .limit(STORES_MAX)
                                 .toList());
-        file(state).write(latest);
+        file(state).write(latest, StateStore.Durability.DEFERRED);
     }
 
     private Stream<LatestBackup> ofAllStores() {

@@ -9,6 +9,7 @@ import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -209,7 +210,7 @@ public record RepositorySummary(
 
     public void write(StoredClusterState state) throws IOException {
 
-        file(state).write(this);
+        file(state).write(this, StateStore.Durability.DEFERRED);
     }
 
     /// Returns empty if the repository was never read or the file is corrupt.

@@ -270,6 +270,7 @@ public final class RepositoryCheck {
                 && percent < VerificationSampler.ALL_PERCENT
                 && !entries.isEmpty()) {
             options.before().pass();
+            DurableFiles.directory(local.cursorFile().get().resolveSibling(""));
             DurableFiles.replace(
                     local.cursorFile().get(),
                     (entries.getLast().key().text() + "\n").getBytes(StandardCharsets.US_ASCII));

@@ -28,6 +28,7 @@ import dev.quorate.manager.etcd.WatchStream;
 import dev.quorate.manager.etcd.WatchStream.Change;
 import dev.quorate.manager.etcd.WatchStream.Message;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -84,8 +85,8 @@ class ArchiveInterruptionTest {
                                 log,
                                 "store",
                                 key,
-                                new ChainKeys(root.resolve("chains"), AgeRecipients.NONE),
-                                root.resolve("spool"),
+                                new ChainKeys(new StoredClusterState(root), AgeRecipients.NONE),
+                                new StoredClusterState(root),
                                 () -> {},
                                 ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(50), 1 << 20),
                                 () -> Instant.now().plus(skipped)));

@@ -6,6 +6,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +22,7 @@ class ArchiverProgressTest {
 
     @Test
     void discardsSamplesFromPreviousLineage(@TempDir Path spool) {
-        var progress = new ArchiverProgress(new Spool(spool, "store"));
+        var progress = new ArchiverProgress(new Spool(new StoredClusterState(spool), "store"));
         progress.startFrom(BEFORE, 1_000, 1_000);
         progress.addSample(BEFORE, MARK);
 
@@ -36,7 +37,7 @@ class ArchiverProgressTest {
 
     @Test
     void clearsSuspectedRollbackWhenMemberChanges(@TempDir Path spool) {
-        var progress = new ArchiverProgress(new Spool(spool, "store"));
+        var progress = new ArchiverProgress(new Spool(new StoredClusterState(spool), "store"));
         var first = new Endpoint("10.0.0.1", 1);
         progress.connected(first);
         progress.rolledBack("it is at revision 5");

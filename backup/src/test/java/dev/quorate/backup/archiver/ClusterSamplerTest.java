@@ -10,6 +10,7 @@ import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 import dev.quorate.manager.etcd.WatchClient.StoreRevision;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -116,7 +117,7 @@ class ClusterSamplerTest {
                     new CountDownLatch(1).await();
                     throw new AssertionError("the wait never ends");
                 };
-        var progress = new ArchiverProgress(new Spool(spool, "store"));
+        var progress = new ArchiverProgress(new Spool(new StoredClusterState(spool), "store"));
         progress.startFrom(new LineageId("00000000000000c1-aa"), 1, 1);
         progress.connected(FOLLOWER);
         var sampler =

@@ -17,6 +17,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,7 +49,7 @@ class MergedSegmentsTest {
 
     @BeforeEach
     void open() throws IOException {
-        spool = new Spool(root.resolve("spool"), "store");
+        spool = new Spool(new StoredClusterState(root), "store");
         store =
                 Stores.openOrCreate(
                         new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT);

@@ -29,6 +29,7 @@ import dev.quorate.manager.etcd.WatchClient.StoreRevision;
 import dev.quorate.manager.etcd.WatchStream;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,8 +106,8 @@ class RollbackDetectionTest {
                                 ChangeLog.open(store, "test", KEY.verifyingKey()),
                                 "store",
                                 KEY,
-                                new ChainKeys(root.resolve("chains"), AgeRecipients.NONE),
-                                root.resolve("spool"),
+                                new ChainKeys(new StoredClusterState(root), AgeRecipients.NONE),
+                                new StoredClusterState(root),
                                 () -> {},
                                 ArchiveSettings.DEFAULT,
                                 InstantSource.system()));

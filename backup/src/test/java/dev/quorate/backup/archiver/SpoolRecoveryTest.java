@@ -23,6 +23,7 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,7 +59,7 @@ class SpoolRecoveryTest {
 
     /// Returns the spool as a restarted archiver sees it.
     private void open(String name) throws IOException {
-        spool = new Spool(root.resolve("spool"), name);
+        spool = new Spool(new StoredClusterState(root), name);
         store =
                 Stores.openOrCreate(
                         new StoreAddress.Directory(root.resolve(name)), StoreSettings.DEFAULT);
@@ -113,8 +114,8 @@ class SpoolRecoveryTest {
                         log,
                         name,
                         KEY,
-                        new ChainKeys(root.resolve("chains"), AgeRecipients.NONE),
-                        root.resolve("spool"),
+                        new ChainKeys(new StoredClusterState(root), AgeRecipients.NONE),
+                        new StoredClusterState(root),
                         () -> {},
                         ArchiveSettings.DEFAULT,
                         InstantSource.fixed(Instant.EPOCH));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.SegmentEncryption;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +22,7 @@ class ChainKeysTest {
     @TempDir private Path directory;
 
     private SegmentEncryption of(AgeRecipients recipients) throws Exception {
-        return new ChainKeys(directory.resolve("chains"), recipients).of(LINEAGE);
+        return new ChainKeys(new StoredClusterState(directory), recipients).of(LINEAGE);
     }
 
     @Test
@@ -33,7 +34,7 @@ class ChainKeysTest {
         assertThat(of(new AgeRecipients(List.of("age1two", "age1one"))).key())
                 .isEqualTo(first.key());
         assertThat(
-                        new ChainKeys(directory.resolve("chains"), ONE)
+                        new ChainKeys(new StoredClusterState(directory), ONE)
                                 .of(new LineageId("00000000000000aa-test2"))
                                 .key())
                 .isNotEqualTo(first.key());

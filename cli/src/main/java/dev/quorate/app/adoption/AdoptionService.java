@@ -183,22 +183,7 @@ public record AdoptionService(AppContext app) {
                 DurableFiles.replaceWithoutSync(
                         file, secret.getValue().getBytes(StandardCharsets.UTF_8));
             }
-            return ConnectionCheck.run(
-                    new ExternalSpec(
-                            spec.endpoints(),
-                            spec.caFile().map(staged),
-                            spec.client()
-                                    .map(files ->
-                                            new ExternalSpec.ClientCertificate(
-                                                    staged.apply(files.certFile()),
-                                                    staged.apply(files.keyFile()))),
-                            spec.login()
-                                    .map(login ->
-                                            new ExternalSpec.Login(
-                                                    login.user(),
-                                                    staged.apply(login.passwordFile()))),
-                            spec.installation()),
-                    app.clock());
+            return ConnectionCheck.run(connection(spec).withFiles(staged), app.clock());
         } catch (OperatorException failed) {
             var problem = failed.problem();
             for (var file : temporary.entrySet()) {
@@ -385,9 +370,7 @@ public record AdoptionService(AppContext app) {
                 cluster.state().write(forgotten(cluster));
                 record(cluster, "forget", command, caller);
             }
-            Files.deleteIfExists(cluster.state().passwordFile());
-            Files.deleteIfExists(cluster.state().copiedClientFile());
-            Files.deleteIfExists(cluster.state().copiedCaFile());
+            cluster.state().deleteCredentials();
         }
         return new Outcome(cluster.name(), changed);
     }

@@ -130,7 +130,7 @@ public final class NodeDiscovery {
                 new SshFiles(
                         new SshConnection(
                                 ExternalSpec.host(name, given.host(), target),
-                                app.stateRoot(),
+                                app.sshRoot(),
                                 trustOption));
         var found = new EtcdDiscovery(Path.of("/"), files, given.host()).discover();
         if (found.advertised().isEmpty()) {

@@ -11,8 +11,10 @@ import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +82,7 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
     }
 
     private Item scan(HostSpec host) {
-        var connection = new SshConnection(host, app.stateRoot(), option);
+        var connection = new SshConnection(host, app.sshRoot(), option);
         var file = connection.knownHosts().toString();
         try {
             var offer = HostKey.offeredBy(connection);
@@ -131,7 +133,7 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
     public List<Item> record(List<Item> items) throws IOException, InterruptedException {
         var results = new ArrayList<>(items);
         for (var item : pending(items)) {
-            item.key().orElseThrow().recordIn(Path.of(item.file()));
+            record(item.key().orElseThrow(), Path.of(item.file()));
             results.set(
                     items.indexOf(item),
                     new Item(
@@ -145,6 +147,26 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
                             ""));
         }
         return results;
+    }
+
+    private void record(HostKey key, Path file) throws IOException, InterruptedException {
+        var store = app.stateDirectory().stateStore();
+        if (!store.shared() || !file.equals(store.files(StateDirectory.KNOWN_HOSTS))) {
+            key.recordIn(file);
+            return;
+        }
+        try (var _ = app.stateDirectory().lock()) {
+            store.changeFiles(
+                    StateDirectory.KNOWN_HOSTS,
+                    () -> {
+                        try {
+                            key.recordIn(file);
+                        } catch (InterruptedException _) {
+                            Thread.currentThread().interrupt();
+                            throw new ClosedByInterruptException();
+                        }
+                    });
+        }
     }
 
     /// Returns the error for the hosts whose key could not be read, if there are any.

@@ -65,6 +65,6 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
     }
 
     SshConnection connect(AppContext app, HostSpec host) {
-        return new SshConnection(host, app.stateRoot(), option());
+        return new SshConnection(host, app.sshRoot(), option());
     }
 }

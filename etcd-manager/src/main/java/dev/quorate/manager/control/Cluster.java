@@ -93,7 +93,9 @@ public final class Cluster implements AutoCloseable {
                         new ClusterContext.Subject() {
                             @Override
                             public ClusterSpec spec() throws IOException {
-                                return known.read();
+                                var spec = known.read();
+                                state.refreshFiles(spec);
+                                return spec;
                             }
 
                             @Override
@@ -137,7 +139,7 @@ public final class Cluster implements AutoCloseable {
                     "Nothing was changed.",
                     "undo the changes to " + state.specFile());
         }
-        return spec;
+        return state.onThisMachine(spec);
     }
 
     /// A request to run an operation.
@@ -150,7 +152,7 @@ public final class Cluster implements AutoCloseable {
     public static Cluster open(
             StateDirectory stateDirectory, StoredClusterState state, InstantSource clock)
             throws IOException {
-        var pki = ClusterPki.open(state.pki());
+        var pki = state.openPki();
         var servers =
                 new SshHost.Owner(
                         stateDirectory.root(),
@@ -180,7 +182,7 @@ public final class Cluster implements AutoCloseable {
         return new Cluster(
                 stateDirectory,
                 state,
-                ClusterPki.open(state.pki()),
+                state.openPki(),
                 new LocalHost(stateDirectory.root(), ports.clock()),
                 ports,
                 Optional.empty());
@@ -270,7 +272,9 @@ public final class Cluster implements AutoCloseable {
         return state;
     }
 
+    /// Returns the certificates, including the changes that other machines have stored.
     public ClusterPki pki() {
+        var _ = state.pki();
         return pki;
     }
 

@@ -5,7 +5,6 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -167,9 +166,10 @@ public final class ClusterRegistry {
         return cluster.record().state() == State.DESTROYED
                 ? Optional.empty()
                 : Optional.of(
-                        new SpecReader(stateDirectory.store())
-                                .readStored(cluster.specFile())
-                                .orThrow());
+                        cluster.onThisMachine(
+                                new SpecReader(stateDirectory.store())
+                                        .readStored(cluster.specFile())
+                                        .orThrow()));
     }
 
     /// Replaces a cluster's spec. The next operation reconciles the cluster with it.
@@ -312,11 +312,9 @@ public final class ClusterRegistry {
                 stateDirectory.retire(spec.name(), known.get().record().uid());
             }
             var state = stateDirectory.newCluster(spec.name());
-            ClusterPki.createSigner(state.pki());
-            for (var secret : secrets.entrySet()) {
-                DurableFiles.replace(
-                        secret.getKey(), secret.getValue().getBytes(StandardCharsets.UTF_8));
-            }
+            var pki = state.pki();
+            state.changePki(() -> ClusterPki.createSigner(pki));
+            state.writeCredentials(secrets);
             state.write(spec);
             if (before.filter(record -> record.state() != State.DESTROYED).isEmpty()) {
                 state.write(KnownMembers.NONE);
@@ -412,7 +410,8 @@ public final class ClusterRegistry {
 
     /// Returns a real path relative to a directory, or empty if it is outside.
     private static Optional<Path> within(Optional<Path> path, Path directory) throws IOException {
-        var root = directory.toRealPath();
+        // With a shared store, this machine may have no files of the cluster.
+        var root = Files.exists(directory) ? directory.toRealPath() : directory;
         return path.filter(place -> place.startsWith(root)).map(root::relativize);
     }
 
@@ -458,18 +457,21 @@ public final class ClusterRegistry {
             Optional<SigningKey> signer)
             throws IOException {
         var cluster = stateDirectory.newCluster(spec.name());
+        var pki = cluster.pki();
         if (signer.isPresent()) {
-            ClusterPki.importSigner(cluster.pki(), signer.get());
+            cluster.changePki(() -> ClusterPki.importSigner(pki, signer.get()));
         }
         cluster.write(spec);
         if (caDirectory.isPresent()) {
             importCas(caDirectory.get(), cluster, spec);
         } else {
-            ClusterPki.create(
-                    cluster.pki(),
-                    spec.name(),
-                    new ClusterPki.Validity(spec.tls().caValidity(), spec.tls().leafValidity()),
-                    clock.instant());
+            cluster.changePki(() ->
+                    ClusterPki.create(
+                            pki,
+                            spec.name(),
+                            new ClusterPki.Validity(
+                                    spec.tls().caValidity(), spec.tls().leafValidity()),
+                            clock.instant()));
         }
         cluster.write(
                 new ClusterRecord(
@@ -485,12 +487,10 @@ public final class ClusterRegistry {
 
     private void importCas(Path caDirectory, StoredClusterState cluster, ClusterSpec spec)
             throws IOException {
-        ClusterPki.createFrom(
-                caDirectory,
-                cluster.pki(),
-                spec.name(),
-                spec.tls().leafValidity(),
-                clock.instant());
+        var pki = cluster.pki();
+        cluster.changePki(() ->
+                ClusterPki.createFrom(
+                        caDirectory, pki, spec.name(), spec.tls().leafValidity(), clock.instant()));
     }
 
     /// Generates a random cluster token. etcd derives the cluster and member IDs from it, so

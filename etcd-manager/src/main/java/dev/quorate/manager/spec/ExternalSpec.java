@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// Describes how to connect to a cluster that Quorate backs up but does not manage. Credentials are
 /// referenced by path and read again when needed, because the cluster's owner renews them.
@@ -55,6 +56,19 @@ public record ExternalSpec(
 
     public ExternalSpec withHosts(List<HostSpec> wanted) {
         return new ExternalSpec(endpoints, caFile, client, login, installation, wanted);
+    }
+
+    /// Replaces the path of every credential file.
+    public ExternalSpec withFiles(UnaryOperator<Path> change) {
+        return new ExternalSpec(
+                endpoints,
+                caFile.map(change),
+                client.map(files ->
+                        new ClientCertificate(
+                                change.apply(files.certFile()), change.apply(files.keyFile()))),
+                login.map(user -> new Login(user.user(), change.apply(user.passwordFile()))),
+                installation,
+                hosts);
     }
 
     /// A PEM certificate and its private key.

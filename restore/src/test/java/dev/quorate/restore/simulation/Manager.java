@@ -151,10 +151,8 @@ final class Manager {
                                 ChangeLog.open(store, site.name(), site.key().verifyingKey()),
                                 STORE.identity(),
                                 site.key(),
-                                new ChainKeys(
-                                        cluster.state().directory().resolve("chains"),
-                                        new AgeRecipients(List.of())),
-                                cluster.state().directory().resolve("spool"),
+                                new ChainKeys(cluster.state(), new AgeRecipients(List.of())),
+                                cluster.state(),
                                 program::check,
                                 ARCHIVE,
                                 world));

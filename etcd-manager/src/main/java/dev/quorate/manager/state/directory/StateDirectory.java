@@ -23,8 +23,11 @@ import java.util.UUID;
 ///
 /// State that a newer version has written can be read but not written.
 public final class StateDirectory {
+    /// The key of the file with the SSH host keys that `host trust` recorded.
+    public static final String KNOWN_HOSTS = "known_hosts";
+
     private static final String OTHER_STORE = "store-";
-    private static final String CLUSTERS = "clusters";
+    static final String CLUSTERS = "clusters";
     private static final String RETIRED = "retired";
 
     private final Path root;

@@ -3,6 +3,7 @@ package dev.quorate.manager.state.directory;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.MemberCondition;
@@ -32,6 +33,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -48,6 +50,11 @@ public final class StoredClusterState implements ClusterState {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredClusterState.class);
     private static final String SPEC = "cluster.yaml";
+    private static final String PKI = "pki";
+    private static final String PASSWORD = "password";
+    private static final String COPIED_CA = "etcd-ca.crt";
+    private static final List<String> CREDENTIALS =
+            List.of(PASSWORD, COPIED_CA, ExternalSpec.COPIED_CLIENT_FILE);
     private static final String RESTORE_ABANDONED = "restore-abandoned";
 
     private final StateStore store;
@@ -175,18 +182,76 @@ public final class StoredClusterState implements ClusterState {
     }
 
     public Path pki() {
-        return store.files(key("pki"));
+        return store.files(key(PKI));
+    }
+
+    /// Opens the certificates so that every change is stored before its method returns.
+    public ClusterPki openPki() {
+        return ClusterPki.open(pki(), change -> changePki(change::run));
+    }
+
+    public void changePki(StateStore.FileChange change) throws IOException {
+        store.changeFiles(key(PKI), change);
+    }
+
+    /// Saves credentials of an external cluster.
+    ///
+    /// @param secrets the content by file, such as [#passwordFile]
+    public void writeCredentials(Map<Path, String> secrets) throws IOException {
+        for (var secret : secrets.entrySet()) {
+            var content = secret.getValue().getBytes(StandardCharsets.UTF_8);
+            store.changeFiles(
+                    key(directory.relativize(secret.getKey()).toString()),
+                    () -> DurableFiles.replace(secret.getKey(), content));
+        }
+    }
+
+    public void deleteCredentials() throws IOException {
+        for (var name : CREDENTIALS) {
+            store.changeFiles(key(name), () -> Files.deleteIfExists(directory.resolve(name)));
+        }
+    }
+
+    /// Updates this machine's copies of the files that connections to the cluster read by path.
+    public void refreshFiles(ClusterSpec spec) {
+        if (!store.shared()) {
+            return;
+        }
+        if (spec.external().isEmpty()) {
+            var _ = pki();
+        }
+        if (!spec.accessibleHosts().isEmpty()) {
+            var _ = store.files(StateDirectory.KNOWN_HOSTS);
+        }
+        var _ = onThisMachine(spec);
+    }
+
+    /// Points a spec's saved credentials at this machine's copies. The spec has the paths of the
+    /// machine that wrote it.
+    public ClusterSpec onThisMachine(ClusterSpec spec) {
+        return spec.external()
+                .map(external -> spec.withExternal(external.withFiles(this::onThisMachine)))
+                .orElse(spec);
+    }
+
+    private Path onThisMachine(Path file) {
+        return CREDENTIALS.stream()
+                .filter(name -> file.endsWith(Path.of(StateDirectory.CLUSTERS, name(), name)))
+                .map(name -> store.files(key(name)))
+                .filter(Files::exists)
+                .findFirst()
+                .orElse(file);
     }
 
     /// Returns the file for an etcd password that was given in the environment. It is not part of
     /// the escrow.
     public Path passwordFile() {
-        return directory.resolve("password");
+        return directory.resolve(PASSWORD);
     }
 
     /// Returns the file for the CA certificate that was copied from a node of an external cluster.
     public Path copiedCaFile() {
-        return directory.resolve("etcd-ca.crt");
+        return directory.resolve(COPIED_CA);
     }
 
     /// Returns the file for the client certificate and key that were copied from a node.
@@ -201,7 +266,7 @@ public final class StoredClusterState implements ClusterState {
     }
 
     public void write(KnownMembers members) throws IOException {
-        knownMembersFile().write(members);
+        knownMembersFile().write(members, StateStore.Durability.DEFERRED);
     }
 
     private StateRecord<KnownMembers> knownMembersFile() {
@@ -321,7 +386,8 @@ public final class StoredClusterState implements ClusterState {
 
     @Override
     public void write(ReconcileStatus status) throws IOException {
-        record("reconcile-status.json", ReconcileStatus.class).write(status);
+        record("reconcile-status.json", ReconcileStatus.class)
+                .write(status, StateStore.Durability.DEFERRED);
     }
 
     public EventLog eventLog() throws IOException {
