@@ -64,6 +64,13 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has not been probed for a minute. Check the daemon log."
           description: "Run: quorate daemon status"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+      - alert: QuorateStateUnavailable
+        expr: quorate_cluster_condition{type="StateUnavailable"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The daemon of {{ $labels.cluster }} cannot reach its state. Repairs and scheduled jobs are suspended."
+          description: "Run: quorate daemon status"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
       - alert: QuorateNotificationsFailing
         expr: quorate_notifications_queued > 0
         for: 15m

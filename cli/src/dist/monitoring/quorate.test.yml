@@ -118,6 +118,20 @@ tests:
               summary: "Cluster bad has not been probed for a minute. Check the daemon log."
               description: "Run: quorate daemon status"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+  - name: QuorateStateUnavailable
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", type="StateUnavailable", severity="warning"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", type="StateUnavailable", severity="warning"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateStateUnavailable
+        exp_alerts:
+          - exp_labels: {cluster: bad, type: StateUnavailable, severity: warning}
+            exp_annotations:
+              summary: "The daemon of bad cannot reach its state. Repairs and scheduled jobs are suspended."
+              description: "Run: quorate daemon status"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
   - name: QuorateNotificationsFailing
     interval: 1m
     input_series:

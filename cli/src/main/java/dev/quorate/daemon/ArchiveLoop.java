@@ -159,7 +159,9 @@ final class ArchiveLoop implements Runnable {
     private void supervise(Cluster cluster, Session session, Thread thread, List<StateStamp> stamp)
             throws IOException, InterruptedException {
         var gapsScanned = -1;
-        while (thread.isAlive() && !automation.watch().stopping() && stamp.equals(state.stamp())) {
+        while (thread.isAlive()
+                && !automation.watch(state).stopping()
+                && stamp.equals(state.stamp())) {
             var status = session.status();
             if (inherited.observe(status, System.nanoTime())) {
                 retry.reset();

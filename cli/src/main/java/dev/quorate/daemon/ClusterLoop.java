@@ -82,6 +82,9 @@ final class ClusterLoop implements Runnable {
                 throw e;
             }
             onFailure.accept(e.problem());
+            if (e.code() == ErrorCode.STATE_UNAVAILABLE) {
+                return RetryDelay.INITIAL;
+            }
             session.recordFailure(e);
             return retry.next();
         }
@@ -89,6 +92,11 @@ final class ClusterLoop implements Runnable {
 
     private void failed(String problem, Throwable cause) throws InterruptedException {
         onFailure.accept(problem);
+        if (cause instanceof OperatorException e && e.code() == ErrorCode.STATE_UNAVAILABLE) {
+            // The supervisor logs the outage once for all clusters.
+            var _ = awaitStop(RetryDelay.INITIAL);
+            return;
+        }
         LOG.atError()
                 .addKeyValue("cluster", name)
                 .setCause(cause)

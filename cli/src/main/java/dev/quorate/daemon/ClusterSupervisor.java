@@ -2,9 +2,13 @@ package dev.quorate.daemon;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.automation.ClusterLocks;
+import dev.quorate.app.automation.ClusterLocks.Assignment;
 import dev.quorate.app.automation.DaemonLock;
+import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.status.Conditions;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.daemon.metrics.ClusterCollector;
 import dev.quorate.daemon.metrics.Metrics;
@@ -14,6 +18,7 @@ import dev.quorate.manager.state.StateStamp;
 import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +30,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
@@ -60,6 +66,15 @@ final class ClusterSupervisor implements AutoCloseable {
     /// The last read error of each cluster, so that a persistent error is logged only once.
     private final Map<String, String> problems = new HashMap<>();
 
+    /// Empty unless the state is shared. Otherwise, the daemon lock covers all clusters.
+    private final Optional<ClusterLocks> shared;
+
+    private final OtherClusters others;
+
+    /// The threads that stop a cluster's workers and then release its lock.
+    private final Map<String, Thread> releasing = new HashMap<>();
+
+    private boolean outageLogged;
     private final AtomicInteger count = new AtomicInteger();
     private volatile boolean closed;
     private boolean lockErrorLogged;
@@ -100,13 +115,20 @@ final class ClusterSupervisor implements AutoCloseable {
         this.binaries = binaries;
         this.metrics = metrics;
         this.stopping = stopping;
-        this.automation = new AutomationService(directory, new DaemonWatch(), jobs, clock);
+        var probes = new RemoteProbes(directory, clock);
+        this.shared =
+                directory.stateStore().shared()
+                        ? Optional.of(new ClusterLocks(directory, probes))
+                        : Optional.empty();
+        shared.ifPresent(_ -> metrics.remote(probes));
+        this.automation = new AutomationService(directory, DaemonWatch::new, jobs, clock);
         this.backups = new BackupSupervisor(automation);
         this.logs = new PeriodicTask(LOG_ROTATION_INTERVAL, automation::rotateLogs);
         // This thread is never joined, because a disk may hang.
         Thread.ofPlatform().daemon().name("member-logs").start(logs);
         metrics.archives(backups::archiver);
         this.notifier = new Notifier(config, directory.root(), clock);
+        this.others = new OtherClusters(automation, metrics, notifier);
         metrics.notifications(notifier::queueLengths);
         this.heartbeats =
                 new PeriodicTask(
@@ -142,9 +164,17 @@ final class ClusterSupervisor implements AutoCloseable {
             LOG.atDebug().log("cannot list clusters", unreadable);
             return;
         }
+        if (shared.isPresent()) {
+            prepare(shared.get(), names);
+        }
+        var existing = new HashSet<String>();
         for (var name : names) {
             try {
-                update(name);
+                if (shared.isEmpty() || assign(shared.get(), name)) {
+                    update(name);
+                } else {
+                    existing.add(name);
+                }
                 problems.remove(name);
             } catch (OperatorException | IOException unreadable) {
                 logUnreadable(name, unreadable.toString());
@@ -158,11 +188,81 @@ final class ClusterSupervisor implements AutoCloseable {
         problems.keySet().retainAll(names);
         count.set(running.size());
         // A cluster whose state is unreadable has not recovered.
-        var existing = new HashSet<>(running.keySet());
-        existing.addAll(problems.keySet());
+        var expected = new HashSet<>(running.keySet());
+        expected.addAll(problems.keySet());
+        expected.addAll(others.unmonitored());
+        existing.addAll(expected);
         notifier.retain(existing);
-        heartbeat.expect(existing);
+        heartbeat.expect(expected);
         backups.update();
+    }
+
+    private void prepare(ClusterLocks locks, List<String> names) throws InterruptedException {
+        var outage = directory.stateStore().problem();
+        if (outage.isPresent() && !outageLogged) {
+            LOG.warn("{}", Conditions.stateUnavailable(outage.get()).message());
+        } else if (outage.isEmpty() && outageLogged) {
+            LOG.info("the state is available again");
+        }
+        outageLogged = outage.isPresent();
+        releasing.values().removeIf(thread -> !thread.isAlive());
+        others.retain(names);
+        for (var name : locks.names()) {
+            if (!names.contains(name) && !releasing.containsKey(name)) {
+                release(locks, name);
+            }
+        }
+        try {
+            locks.count(names);
+        } catch (OperatorException | IOException unreadable) {
+            LOG.atDebug().log("cannot balance the clusters", unreadable);
+        }
+    }
+
+    /// Takes or releases a cluster of a shared state.
+    ///
+    /// @return whether this daemon runs the cluster's workers
+    private boolean assign(ClusterLocks locks, String name)
+            throws IOException, InterruptedException {
+        if (releasing.containsKey(name)) {
+            return false;
+        }
+        var state = directory.clusterDirectory(name);
+        var assignment = locks.assign(state);
+        if (assignment != Assignment.DESTROYED
+                && !running.containsKey(name)
+                && stamps.remove(name) != null) {
+            // The archive loop of a destroyed cluster of this name may still be running.
+            backups.stop(name);
+        }
+        switch (assignment) {
+            case MONITOR, DESTROYED -> {
+                return others.remove(name);
+            }
+            case RELEASE -> release(locks, name);
+            case OTHER_DAEMON -> others.monitoredElsewhere(state);
+            case NO_DAEMON -> others.unmonitored(state, locks.obstacle(state));
+        }
+        return false;
+    }
+
+    /// Releases a cluster in the background, so that a slow step delays no takeover.
+    private void release(ClusterLocks locks, String name) {
+        LOG.atInfo().addKeyValue("cluster", name).log("no longer monitoring the cluster");
+        locks.beginRelease(name);
+        stamps.remove(name);
+        var ending = running.remove(name);
+        Runnable release =
+                () -> {
+                    try {
+                        stop(name, ending);
+                    } catch (InterruptedException _) {
+                        Thread.currentThread().interrupt();
+                    } finally {
+                        locks.release(name);
+                    }
+                };
+        releasing.put(name, Thread.ofVirtual().name("release-" + name).start(release));
     }
 
     /// Returns whether every cluster is monitored and has been reached.
@@ -220,6 +320,8 @@ final class ClusterSupervisor implements AutoCloseable {
     private void start(StoredClusterState state, String uid) throws IOException {
         var name = state.name();
         var conditions = new ConditionMonitor(state, ConditionMonitor::log);
+        // This daemon must know the previous daemon's alerts in order to resolve them.
+        shared.ifPresent(_ -> notifier.update(name, conditions.active()));
         var collector = metrics.register(state);
         var loop =
                 new ClusterLoop(
@@ -261,14 +363,26 @@ final class ClusterSupervisor implements AutoCloseable {
 
     /// Exposes this daemon's lock and shutdown state to the application layer.
     private final class DaemonWatch implements ClusterReconciler.Supervisor {
+        private final String cluster;
+
+        DaemonWatch(String cluster) {
+            this.cluster = cluster;
+        }
+
         @Override
         public void check() throws IOException {
-            lock.check();
+            if (shared.isPresent()) {
+                shared.get().check(cluster);
+            } else {
+                lock.check();
+            }
         }
 
         @Override
         public boolean stopping() {
-            return closed || stopping.getAsBoolean();
+            return closed
+                    || stopping.getAsBoolean()
+                    || shared.filter(locks -> !locks.monitors(cluster)).isPresent();
         }
 
         @Override
@@ -279,7 +393,10 @@ final class ClusterSupervisor implements AutoCloseable {
 
     private void stop(String name) throws InterruptedException {
         stamps.remove(name);
-        var ending = running.remove(name);
+        stop(name, running.remove(name));
+    }
+
+    private void stop(String name, @Nullable Running ending) throws InterruptedException {
         if (ending != null) {
             ending.end();
             backups.stop(name);
@@ -301,5 +418,10 @@ final class ClusterSupervisor implements AutoCloseable {
             metrics.unregister(each.getKey());
         }
         running.clear();
+        others.close();
+        for (var thread : releasing.values()) {
+            thread.join();
+        }
+        shared.ifPresent(locks -> locks.names().forEach(locks::release));
     }
 }

@@ -84,6 +84,10 @@ final class ConditionMonitor {
 
     static void log(Transition transition) {
         var condition = transition.condition();
+        if (condition.type() == Condition.Type.STATE_UNAVAILABLE) {
+            // The supervisor logs the outage once for all clusters.
+            return;
+        }
         var event =
                 (transition.ended() || !condition.needsAttention() ? LOG.atInfo() : LOG.atWarn())
                         .addKeyValue("cluster", transition.cluster())

@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.DaemonLock;
@@ -24,6 +25,9 @@ import java.util.concurrent.TimeUnit;
 /// Monitors all clusters of a state directory. Only one daemon is active at a time. Others stand by
 /// and take over if the active daemon exits or hangs. A daemon that loses the lock returns to
 /// standby.
+///
+/// With a shared state, each machine has its own state directory, and the active daemons divide the
+/// clusters among themselves.
 public final class Daemon {
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
     private static final Duration STANDBY_POLL_INTERVAL = Duration.ofMillis(500);
@@ -70,6 +74,7 @@ public final class Daemon {
                     .addKeyValue("state", directory.root())
                     .addKeyValue("pid", ProcessHandle.current().pid())
                     .log("daemon started");
+            directory.stateStore().cache();
             while (!stopping()) {
                 runOneTerm();
             }
@@ -88,7 +93,11 @@ public final class Daemon {
                 lastProblem = "";
                 supervise(lock.get());
             }
-        } catch (IOException | UncheckedIOException problem) {
+        } catch (IOException | UncheckedIOException | OperatorException problem) {
+            if (problem instanceof OperatorException refused
+                    && refused.code() != ErrorCode.STATE_UNAVAILABLE) {
+                throw refused;
+            }
             if (!lastProblem.equals(problem.toString())) {
                 lastProblem = problem.toString();
                 LOG.atError()

@@ -149,10 +149,13 @@ final class JobDispatcher implements AutoCloseable {
     private void fire(String name, String job) throws InterruptedException {
         var kind = kind(job);
         var state = automation.directory().cluster(name);
-        if (state.isEmpty() || !stamps.containsKey(name) || automation.watch().stopping()) {
+        if (state.isEmpty()
+                || !stamps.containsKey(name)
+                || automation.watch(state.get()).stopping()) {
             return;
         }
-        if (kind != JobType.SNAPSHOT && !backgroundJobs.tryAcquire()) {
+        if (!automation.stateAvailable()
+                || (kind != JobType.SNAPSHOT && !backgroundJobs.tryAcquire())) {
             scheduler().set(name, job, clock.instant().plus(Schedule.DEFERRAL_RETRY_INTERVAL));
             return;
         }
@@ -185,7 +188,7 @@ final class JobDispatcher implements AutoCloseable {
 
     private void run(StoredClusterState state, JobType kind)
             throws IOException, InterruptedException {
-        automation.watch().check();
+        automation.watch(state).check();
         try (var cluster = automation.open(state)) {
             var permits =
                     stores.computeIfAbsent(

@@ -50,6 +50,11 @@ final class Notifier implements AutoCloseable {
         outboxes.forEach(outbox -> outbox.update(cluster::equals, alerts, now));
     }
 
+    /// Leaves a cluster's alerts to another daemon.
+    void forget(String cluster) {
+        outboxes.forEach(outbox -> outbox.forget(cluster));
+    }
+
     /// Ends the alerts of all other clusters, which were destroyed or forgotten.
     void retain(Set<String> clusters) {
         var now = clock.instant();

@@ -59,7 +59,7 @@ class JobDispatcherTest {
         var jobs =
                 new DaemonJobs(Map.of(JobType.SNAPSHOT, snapshot), _ -> {}, _ -> {}, _ -> "", "1");
         return JobDispatcher.start(
-                new AutomationService(home, new LostClusterTest.ActiveDaemon(), jobs, clock));
+                new AutomationService(home, _ -> new LostClusterTest.ActiveDaemon(), jobs, clock));
     }
 
     /// No schedule file changes, so only a retry can pick up the schedule.

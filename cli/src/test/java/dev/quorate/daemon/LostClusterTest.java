@@ -81,7 +81,7 @@ class LostClusterTest {
 
     private ArchiveLoop archiveLoop(ClusterReconciler.Supervisor watch) {
         return new ArchiveLoop(
-                new AutomationService(home, watch, JOBS, CLOCK),
+                new AutomationService(home, _ -> watch, JOBS, CLOCK),
                 cluster.state(),
                 ChangeListener.NONE);
     }

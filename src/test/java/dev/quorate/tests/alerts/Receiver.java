@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /// An HTTP server that records the requests that it accepts.
-final class Receiver implements AutoCloseable {
+public final class Receiver implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofMinutes(2);
 
     private final HttpServer server;
@@ -25,7 +25,7 @@ final class Receiver implements AutoCloseable {
 
     record Call(String path, String authorization, JsonNode body) {}
 
-    Receiver() throws IOException {
+    public Receiver() throws IOException {
         this(HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0));
     }
 
@@ -56,7 +56,7 @@ final class Receiver implements AutoCloseable {
         return "127.0.0.1:" + server.getAddress().getPort();
     }
 
-    String url(String path) {
+    public String url(String path) {
         return "http://" + address() + path;
     }
 
@@ -69,14 +69,14 @@ final class Receiver implements AutoCloseable {
     }
 
     /// Returns the alerts of this name in all webhook bodies, in the order of their arrival.
-    List<JsonNode> alerts(String path, String name) {
+    public List<JsonNode> alerts(String path, String name) {
         return calls(path).stream()
                 .flatMap(call -> call.body().path("alerts").valueStream())
                 .filter(alert -> alert.at("/labels/alertname").asString().equals(name))
                 .toList();
     }
 
-    JsonNode await(String path, String name, String state) {
+    public JsonNode await(String path, String name, String state) {
         return Awaitility.await("%s is %s at %s".formatted(name, state, path))
                 .atMost(DEADLINE)
                 .until(

@@ -99,6 +99,11 @@ public final class SnapshotUploader {
     @FunctionalInterface
     public interface Gate {
         void pass() throws IOException;
+
+        /// Runs before an object is deleted.
+        default void passDeletion() throws IOException {
+            pass();
+        }
     }
 
     Manifest publish(Path file, Draft draft, Context context)

@@ -2,6 +2,7 @@ package dev.quorate.backup.status;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.host.local.ProcessStart;
+import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -17,7 +18,7 @@ import java.util.Set;
 ///
 /// @param at when the heartbeat was written
 /// @param pid the archiver's process ID
-/// @param namespace the PID namespace of that process
+/// @param namespace the PID namespace of that process, after its machine if the state is shared
 /// @param state the text of an [ArchiverStatus.State], or `failed` if the archiver could not start
 /// @param currentAsOf all writes acknowledged before this time are in the store
 /// @param usersChanged whether an auth change is waiting for a snapshot
@@ -55,7 +56,7 @@ public record ArchiverHeartbeat(
                         FORMAT,
                         now,
                         ProcessHandle.current().pid(),
-                        ProcessStart.namespace(),
+                        namespace(clusterState),
                         status.state().text(),
                         status.lineage().map(LineageId::text).orElse(""),
                         status.receivedRevision(),
@@ -78,7 +79,7 @@ public record ArchiverHeartbeat(
                         FORMAT,
                         now,
                         ProcessHandle.current().pid(),
-                        ProcessStart.namespace(),
+                        namespace(clusterState),
                         "failed",
                         last.map(ArchiverHeartbeat::lineage).orElse(""),
                         last.map(ArchiverHeartbeat::receivedRevision).orElse(0L),
@@ -103,8 +104,17 @@ public record ArchiverHeartbeat(
         return !state.equals(ArchiverStatus.State.STOPPED.text())
                 && !state.equals("failed")
                 && at.plus(FRESH).isAfter(now)
-                && (!namespace.equals(ProcessStart.namespace())
+                && (!(namespace.equals(ProcessStart.namespace()) || namespace.equals(withMachine()))
                         || ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isPresent());
+    }
+
+    private static String namespace(StoredClusterState clusterState) {
+        return clusterState.store().shared() ? withMachine() : ProcessStart.namespace();
+    }
+
+    /// The initial PID namespace has the same name on every machine.
+    private static String withMachine() {
+        return Holder.thisMachine() + "/" + ProcessStart.namespace();
     }
 
     /// Returns whether a problem, usually with the store, keeps the archiver from starting its

@@ -8,6 +8,7 @@ import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.archiver.ClusterArchiver.Context;
 import dev.quorate.backup.archiver.SpoolBacklog;
 import dev.quorate.backup.format.CompressionLibrary;
+import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
@@ -60,11 +61,32 @@ public record ArchivingService(
         }
     }
 
+    /// With a shared state, two daemons may archive at once, because overlapping segments are
+    /// valid. Only deleting needs the lock, and the state to confirm it.
+    private Gate gate() {
+        var watch = automation.watch(state);
+        if (!state.store().shared()) {
+            return watch::check;
+        }
+        return new Gate() {
+            @Override
+            public void pass() {}
+
+            @Override
+            public void passDeletion() throws IOException {
+                watch.check();
+                if (!automation.stateAvailable()) {
+                    throw new IOException("the state is unavailable");
+                }
+            }
+        };
+    }
+
     /// Prepares an archiver. If the cluster is unavailable, spooled segments are uploaded before
     /// the error is thrown.
     public Session open(Cluster cluster, FlushSettings flush, ChangeListener listener)
             throws IOException, InterruptedException {
-        automation.watch().check();
+        automation.watch(state).check();
         // Without the library, each attempt would look healthy until its first segment.
         var _ = CompressionLibrary.load();
         var store = ClusterStore.open(automation.directory(), cluster);
@@ -76,7 +98,7 @@ public record ArchivingService(
                             store.address(),
                             automation.jobs().toolVersion(),
                             ClusterReconciler.USER,
-                            automation.watch()::check,
+                            gate(),
                             automation.clock());
             var archiver =
                     ClusterArchiver.of(
@@ -116,7 +138,7 @@ public record ArchivingService(
                             cluster,
                             store.store(),
                             store.address(),
-                            automation.watch()::check,
+                            gate(),
                             automation.clock().instant());
             while (!stopping.getAsBoolean() && backlog.next()) {
                 uploaded++;

@@ -13,6 +13,7 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.schedule.ScheduleRunner;
+import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ExternalMonitor;
@@ -31,17 +32,45 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Performs the daemon's work on the clusters of a state directory.
 ///
-/// @param watch checked before each change, so that a daemon that lost its lock changes nothing
+/// @param watches by cluster name; checked before each change, so that a daemon that lost its lock
+///   changes nothing
 public record AutomationService(
         StateDirectory directory,
-        ClusterReconciler.Supervisor watch,
+        Function<String, ClusterReconciler.Supervisor> watches,
         DaemonJobs jobs,
         InstantSource clock) {
     private static final Logger LOG = LoggerFactory.getLogger(AutomationService.class);
     private static final Duration COMPARISON_INTERVAL = Duration.ofHours(1);
+
+    public ClusterReconciler.Supervisor watch(StoredClusterState state) {
+        return watches.apply(state.name());
+    }
+
+    /// Returns whether work that must be recorded in the state is possible now.
+    public boolean stateAvailable() {
+        return directory.stateStore().problem().isEmpty();
+    }
+
+    /// Uploads the segments that this daemon archived before it lost a cluster. Failures are
+    /// logged.
+    public void uploadSpool(StoredClusterState state) throws InterruptedException {
+        try {
+            if (SpoolState.of(state).segments() > 0) {
+                try (var cluster = open(state)) {
+                    new ArchivingService(this, state, Thread.currentThread()::isInterrupted)
+                            .uploadBacklog(cluster);
+                }
+            }
+        } catch (OperatorException | IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("cluster", state.name())
+                    .log("cannot upload the segments left in the spool: {}", e.getMessage());
+        }
+    }
 
     /// Opens a cluster. The caller closes it.
     public Cluster open(StoredClusterState state) throws IOException {
@@ -56,7 +85,7 @@ public record AutomationService(
             ClusterReconciler.Binaries binaries)
             throws IOException {
         var cluster = open(state);
-        var supervisor = new ClusterWatch(watch, jobs, cluster, listener);
+        var supervisor = new ClusterWatch(watch(state), jobs, cluster, listener);
         return new ReconcileSession(
                 cluster.isExternal()
                         ? new ExternalMonitor(directory, cluster, supervisor, clock)
@@ -136,11 +165,11 @@ public record AutomationService(
             if (cluster.record().state() == State.ACTIVE
                     && !cluster.isExternal()
                     && state.suspensions().pause().isEmpty()) {
-                watch.check();
+                watch(state).check();
                 jobs.renewer().renew(cluster);
             }
         } catch (OperatorException e) {
-            if (e.failure() != Failure.BUSY) {
+            if (e.failure() != Failure.BUSY && stateAvailable()) {
                 LOG.atWarn()
                         .addKeyValue("cluster", state.name())
                         .addKeyValue("next", e.remedy())
@@ -184,7 +213,10 @@ public record AutomationService(
     public void rotateLogs() {
         try {
             for (var name : directory.clusters()) {
-                directory.cluster(name).ifPresent(this::rotateLogs);
+                directory
+                        .cluster(name)
+                        .filter(state -> !watch(state).stopping())
+                        .ifPresent(this::rotateLogs);
             }
         } catch (IOException | RuntimeException e) {
             LOG.atDebug().log("cannot list clusters", e);
@@ -216,7 +248,7 @@ public record AutomationService(
                                             .map(DataComparison::differing)
                                             .orElse(List.of()));
             if (result.isPresent()) {
-                watch.check();
+                watch(state).check();
                 file.write(result.get());
             }
         } catch (EtcdException | IOException | OperatorException e) {
@@ -230,7 +262,7 @@ public record AutomationService(
     private void rotateLogs(StoredClusterState state) {
         try (var cluster = open(state)) {
             for (var host : cluster.spec().hosts()) {
-                watch.check();
+                watch(state).check();
                 cluster.hosts().rotateLog(host);
             }
         } catch (IOException | RuntimeException e) {

@@ -1,6 +1,7 @@
 package dev.quorate.app.automation;
 
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StateDirectory;
@@ -9,10 +10,12 @@ import java.io.IOException;
 
 /// The lock that makes one daemon the active daemon of a state directory.
 public final class DaemonLock implements AutoCloseable {
+    private final StateDirectory directory;
     private final HeldLock lock;
     private final boolean takenOver;
 
-    private DaemonLock(HeldLock lock, boolean takenOver) {
+    private DaemonLock(StateDirectory directory, HeldLock lock, boolean takenOver) {
+        this.directory = directory;
         this.lock = lock;
         this.takenOver = takenOver;
     }
@@ -21,8 +24,12 @@ public final class DaemonLock implements AutoCloseable {
     ///
     /// @throws dev.quorate.OperatorException with `Failure.BUSY` if another daemon is active
     public static DaemonLock acquire(StateDirectory directory) throws IOException {
+        if (directory.stateStore().shared()) {
+            directory.pruneDaemons();
+        }
         var takenOver = directory.daemonLocks().predecessor(Role.LEADER).isPresent();
         return new DaemonLock(
+                directory,
                 directory
                         .daemonLocks()
                         .takeYielding(Role.LEADER, "daemon run", ClusterReconciler.USER),
@@ -40,7 +47,19 @@ public final class DaemonLock implements AutoCloseable {
 
     /// Throws an [dev.quorate.OperatorException] if another daemon has taken over.
     public void check() throws IOException {
-        lock.check();
+        if (!directory.stateStore().shared()) {
+            lock.check();
+        } else if (!holds(directory.daemonLocks(), lock)) {
+            throw LockManager.lockLost();
+        }
+    }
+
+    /// Checks a lock in a shared store's cache, which costs nothing and works during an outage.
+    static boolean holds(LockManager locks, HeldLock lock) throws IOException {
+        return locks.holder(Role.LEADER)
+                .filter(holder -> holder.epoch() == lock.epoch())
+                .filter(holder -> holder.pid() == ProcessHandle.current().pid())
+                .isPresent();
     }
 
     @Override

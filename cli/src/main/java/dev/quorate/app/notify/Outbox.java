@@ -78,6 +78,13 @@ public final class Outbox {
         }
     }
 
+    /// Stops repeating a cluster's alerts without ending them, because another daemon sends them.
+    public synchronized void forget(String cluster) {
+        if (firing.removeIf(alert -> alert.cluster().equals(cluster))) {
+            save();
+        }
+    }
+
     private static List<Alert> absent(List<Alert> alerts, List<Alert> from) {
         var known = from.stream().map(Alert::labels).toList();
         return alerts.stream().filter(alert -> !known.contains(alert.labels())).toList();

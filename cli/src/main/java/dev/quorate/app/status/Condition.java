@@ -49,6 +49,7 @@ public record Condition(
         MEMBER_UNHEALTHY("MemberUnhealthy", Severity.DEGRADED),
         MEMBERS_MISSING("MembersMissing", Severity.DEGRADED),
         NO_FAILURE_TOLERANCE("NoFailureTolerance", Severity.DEGRADED),
+        STATE_UNAVAILABLE("StateUnavailable", Severity.WARNING),
         STORE_UNREACHABLE("StoreUnreachable", Severity.WARNING),
         JOB_FAILING("JobFailing", Severity.WARNING),
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),

@@ -78,6 +78,7 @@ public final class Conditions {
                     Condition.of(Type.CERTIFICATE_INVALID, invalid.get().problem())
                             .withRemedy(invalid.get().remedy()));
         }
+        state.store().problem().map(Conditions::stateUnavailable).ifPresent(conditions::add);
         store.ifPresent(conditions::add);
         DataComparison.file(state)
                 .readIfValid()
@@ -209,6 +210,15 @@ public final class Conditions {
                                 .withRemedy(
                                         "quorate cluster apply -c %s  # add -f FILE to resume an interrupted change"
                                                 .formatted(spec.name())));
+    }
+
+    /// Returns the condition for an outage of a shared state.
+    public static Condition stateUnavailable(String problem) {
+        return Condition.of(
+                        Type.STATE_UNAVAILABLE,
+                        "the state is unavailable, so repairs and scheduled jobs are suspended: "
+                                + problem)
+                .withRemedy("quorate daemon status  # checks the state again");
     }
 
     /// Returns the condition for a failed probe of the backup store.

@@ -208,21 +208,27 @@ public record StatusService(AppContext app) {
     /// not hide the others.
     public DaemonStatus daemon(ProgressListener progress) throws IOException {
         var directory = app.stateDirectory();
-        var daemon = directory.daemonLocks().holder(Role.LEADER);
+        var daemons =
+                directory.daemons().stream().sorted(Comparator.comparing(Holder::since)).toList();
+        var daemon = daemons.stream().findFirst();
         var clusters = new ArrayList<DaemonStatus.Entry>();
         for (var name : directory.clusters()) {
             try {
                 var state = directory.cluster(name).orElseThrow();
                 if (state.record().state() != State.DESTROYED) {
+                    var owner = directory.daemon(state).map(DaemonStatus.Instance::of);
                     clusters.add(
                             new DaemonStatus.Entry(
                                     name,
+                                    owner,
                                     state.reconcileStatus().map(DaemonDecision::of),
-                                    daemon.isPresent() ? ActiveConditions.read(state) : List.of()));
+                                    owner.isPresent() ? ActiveConditions.read(state) : List.of()));
                 }
             } catch (OperatorException | IOException e) {
                 warnUnreadable(progress, name, e);
-                clusters.add(new DaemonStatus.Entry(name, Optional.empty(), List.of()));
+                clusters.add(
+                        new DaemonStatus.Entry(
+                                name, Optional.empty(), Optional.empty(), List.of()));
             }
         }
         return new DaemonStatus(
@@ -230,6 +236,8 @@ public record StatusService(AppContext app) {
                 daemon.map(Holder::pid),
                 daemon.map(Holder::since),
                 daemon.map(Holder::user),
+                directory.stateStore().shared(),
+                daemons.stream().map(DaemonStatus.Instance::of).toList(),
                 clusters);
     }
 

@@ -16,6 +16,8 @@ import picocli.CommandLine.Mixin;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// Implements `daemon status`.
 @Command(
@@ -37,15 +39,39 @@ public final class DaemonStatusCommand extends BaseCommand {
         return status.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 
+    private void printDaemons(DaemonStatus status) {
+        var table = new Table("DAEMON", "CLUSTERS");
+        for (var daemon : status.daemons()) {
+            var clusters = clustersOf(status, Optional.of(daemon));
+            table.row(daemon.label(), clusters.isEmpty() ? "-" : clusters);
+        }
+        var unmonitored = clustersOf(status, Optional.empty());
+        if (!unmonitored.isEmpty()) {
+            table.row("none", unmonitored);
+        }
+        terminal().data(table);
+    }
+
+    private static String clustersOf(DaemonStatus status, Optional<DaemonStatus.Instance> daemon) {
+        return status.clusters().stream()
+                .filter(cluster -> cluster.daemon().equals(daemon))
+                .map(DaemonStatus.Entry::name)
+                .collect(Collectors.joining(", "));
+    }
+
     private void printText(DaemonStatus status) {
         var terminal = terminal();
-        terminal.data(
-                status.running()
-                        ? "Daemon is running (pid %d, active since %s)"
-                                .formatted(
-                                        status.pid().orElseThrow(),
-                                        Text.time(status.since().orElseThrow()))
-                        : "Daemon is not running; any decisions below are from its last run");
+        if (status.shared() && status.running()) {
+            printDaemons(status);
+        } else {
+            terminal.data(
+                    status.running()
+                            ? "Daemon is running (pid %d, active since %s)"
+                                    .formatted(
+                                            status.pid().orElseThrow(),
+                                            Text.time(status.since().orElseThrow()))
+                            : "Daemon is not running; any decisions below are from its last run");
+        }
         terminal.data("");
         var table =
                 new Table("CLUSTER", "DECISION", "SINCE", "UNTIL", "REASON")

@@ -1,6 +1,8 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.Text;
+import dev.quorate.app.automation.RemoteProbes;
+import dev.quorate.app.automation.RemoteProbes.Result;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -31,6 +34,7 @@ public final class Metrics implements LiveStatus.Probes {
     private final Map<String, ClusterCollector> clusters = new ConcurrentSkipListMap<>();
     private volatile ArchiverStatuses archives = ArchiverStatuses.NONE;
     private volatile Supplier<Map<String, Integer>> queueLengths = Map::of;
+    private volatile Function<String, Optional<Result>> remote = _ -> Optional.empty();
     private volatile boolean active;
     private volatile Instant heartbeatAt;
 
@@ -67,6 +71,11 @@ public final class Metrics implements LiveStatus.Probes {
         queueLengths = lengths;
     }
 
+    /// Sets the source of probes for the clusters of other daemons.
+    public void remote(RemoteProbes probes) {
+        remote = name -> probes.last(name, RemoteProbes.FRESH);
+    }
+
     /// Records an iteration of the main loop.
     public void heartbeat(boolean isActive) {
         active = isActive;
@@ -97,12 +106,19 @@ public final class Metrics implements LiveStatus.Probes {
 
     @Override
     public Optional<LiveStatus.Probe> last(String cluster) {
-        return Optional.ofNullable(clusters.get(cluster)).flatMap(ClusterCollector::live);
+        var own = clusters.get(cluster);
+        return own != null ? own.live() : reached(cluster).flatMap(Result::probe);
+    }
+
+    /// A cluster that this machine cannot reach may be healthy for the daemon that has it.
+    private Optional<Result> reached(String cluster) {
+        return remote.apply(cluster).filter(result -> result.problem().isEmpty());
     }
 
     @Override
     public Optional<String> failure(String cluster) {
-        return Optional.ofNullable(clusters.get(cluster)).flatMap(ClusterCollector::failure);
+        var own = clusters.get(cluster);
+        return own != null ? own.failure() : remote.apply(cluster).flatMap(Result::problem);
     }
 
     MetricSnapshots snapshots() {

@@ -259,9 +259,9 @@ public final class Cluster implements AutoCloseable {
                 : state.knownMembers().ifFrom(external.get().endpoints());
     }
 
-    /// Returns the daemon that currently runs for this state directory, if any.
+    /// Returns the daemon that currently monitors this cluster, if any.
     public Optional<Holder> daemon() throws IOException {
-        return stateDirectory.daemonLocks().holder(Role.LEADER);
+        return stateDirectory.daemon(state);
     }
 
     public String name() {

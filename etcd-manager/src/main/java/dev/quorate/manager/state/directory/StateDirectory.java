@@ -4,6 +4,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.ManagerIdentity;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
@@ -11,6 +13,7 @@ import dev.quorate.manager.state.file.FileStateStore;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,6 +31,7 @@ public final class StateDirectory {
 
     private static final String OTHER_STORE = "store-";
     static final String CLUSTERS = "clusters";
+    private static final String DAEMONS = "daemons";
     private static final String RETIRED = "retired";
 
     private final Path root;
@@ -89,10 +93,47 @@ public final class StateDirectory {
         return former.isPresent() ? former.get().managerUid() : managerUid();
     }
 
-    /// Returns the locks that allow only one daemon per state directory.
+    /// Returns the locks that allow only one daemon per state directory. In a shared store, they
+    /// also register that daemon.
     public LockManager daemonLocks() throws IOException {
         ensureCreated();
-        return store.locks("daemon", () -> 0);
+        return store.locks(store.shared() ? DAEMONS + "/" + daemonId() : "daemon", () -> 0);
+    }
+
+    private String daemonId() {
+        var place = Holder.thisMachine() + ":" + root.toAbsolutePath().normalize();
+        return UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8)).toString();
+    }
+
+    /// Returns the active daemons of all machines.
+    public List<Holder> daemons() throws IOException {
+        if (!store.shared()) {
+            return daemonLocks().holder(Role.LEADER).stream().toList();
+        }
+        var daemons = new ArrayList<Holder>();
+        for (var id : store.list(DAEMONS)) {
+            registered(id).ifPresent(daemons::add);
+        }
+        return daemons;
+    }
+
+    private Optional<Holder> registered(String id) throws IOException {
+        return store.locks(DAEMONS + "/" + id, () -> 0).holder(Role.LEADER);
+    }
+
+    /// Deletes the registrations of daemons that have exited. A daemon that starts at the same time
+    /// may lose its lock, and registers again.
+    public void pruneDaemons() throws IOException {
+        for (var id : store.list(DAEMONS)) {
+            if (registered(id).isEmpty()) {
+                store.delete(DAEMONS + "/" + id);
+            }
+        }
+    }
+
+    /// Returns the daemon that monitors a cluster, if any.
+    public Optional<Holder> daemon(StoredClusterState cluster) throws IOException {
+        return (store.shared() ? cluster.locks() : daemonLocks()).holder(Role.LEADER);
     }
 
     /// Returns scratch space for backups of clusters that are not managed here.
