@@ -99,12 +99,10 @@ public record ExternalSpec(
         return client.filter(
                         files -> files.certFile().endsWith(Path.of(cluster, COPIED_CLIENT_FILE)))
                 .map(_ ->
-                        "quorate cluster adopt %s %s  # copies the certificate again, after it was renewed on the nodes"
-                                .formatted(
-                                        cluster,
-                                        targets.isEmpty()
-                                                ? "--discover"
-                                                : SshTarget.option(targets)));
+                        "quorate cluster adopt %s ".formatted(cluster)
+                                + (targets.isEmpty() ? "--discover" : SshTarget.option(targets))
+                                + "  # copies the certificate again, after it was renewed on the"
+                                + " nodes");
     }
 
     /// Returns whether the endpoints use TLS.
