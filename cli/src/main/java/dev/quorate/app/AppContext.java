@@ -16,6 +16,7 @@ import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +32,27 @@ import java.util.Map;
 
 /// The entry point of the application layer: the state directory, its clusters and the etcd
 /// binaries. Nothing is opened until it is used, so `--help` touches no file.
-///
-/// @param variables the environment variables of the process
-public record AppContext(Map<String, String> variables, InstantSource clock) {
+public final class AppContext {
     /// The timeout for probing one member. Only a hung member takes this long.
     public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Map<String, String> variables;
+    private final InstantSource clock;
+    private final SharedStates shared = new SharedStates();
+
+    /// @param variables the environment variables of the process
+    public AppContext(Map<String, String> variables, InstantSource clock) {
+        this.variables = variables;
+        this.clock = clock;
+    }
+
+    public Map<String, String> variables() {
+        return variables;
+    }
+
+    public InstantSource clock() {
+        return clock;
+    }
 
     /// Returns `$QUORATE_HOME`. The default is `/var/lib/quorate` for root, and the XDG state
     /// directory for other users.
@@ -53,8 +70,20 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
                 .resolve("quorate");
     }
 
+    /// Returns the state that `$QUORATE_STATE` names, or else the state in [#stateRoot].
     public StateDirectory stateDirectory() throws IOException {
-        return StateDirectory.open(stateRoot());
+        var url = variables.getOrDefault(EtcdStateSettings.URL, "");
+        return url.isEmpty() ? StateDirectory.open(stateRoot()) : stateDirectory(url);
+    }
+
+    /// Returns the state at an `etcd://` URL. The connection stays open until [#close].
+    public StateDirectory stateDirectory(String url) throws IOException {
+        return shared.open(url, variables, stateRoot());
+    }
+
+    /// Sends deferred writes and disconnects from shared state, which frees this context's locks.
+    public void close() {
+        shared.close();
     }
 
     /// Returns [#stateRoot] for SSH connections, with the host keys that other machines have

@@ -3,6 +3,7 @@ package dev.quorate.cli;
 import dev.quorate.Failure;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
+import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.daemon.DaemonLog;
 
@@ -54,6 +55,10 @@ public final class Main {
                     parsed.asCommandLineList().getLast(),
                     e.toString(),
                     new IllegalStateException(e));
+        } finally {
+            if (parsed.asCommandLineList().getLast().getCommand() instanceof BaseCommand command) {
+                command.finish();
+            }
         }
     }
 

@@ -51,7 +51,7 @@ final class ArchitectureRules {
                     "host", Set.of("spec", "release"),
                     "observe", Set.of("spec", "etcd", "host", "release"),
                     "plan", Set.of("spec", "observe"),
-                    "state", Set.of("spec", "json", "host", "observe", "plan"),
+                    "state", Set.of("spec", "json", "etcd", "host", "observe", "plan"),
                     "apply", Set.of("spec", "etcd", "host", "release", "observe", "plan", "state"),
                     "control",
                             Set.of(

@@ -4,6 +4,7 @@ import com.exceptionfactory.jagged.PayloadException;
 import com.exceptionfactory.jagged.RecipientStanzaReader;
 import com.exceptionfactory.jagged.UnsupportedRecipientStanzaException;
 import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFactory;
+import com.exceptionfactory.jagged.x25519.X25519KeyFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
 
 import dev.quorate.ErrorCode;
@@ -16,23 +17,28 @@ import java.io.InputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.channels.Channels;
 import java.nio.charset.MalformedInputException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 
+import javax.crypto.spec.SecretKeySpec;
+
 /// The age X25519 identities (`AGE-SECRET-KEY-1…`) that decrypt backups.
 public final class AgeIdentities {
-    public static final AgeIdentities NONE = new AgeIdentities(List.of());
+    public static final AgeIdentities NONE = new AgeIdentities(List.of(), List.of());
 
     private static final String IDENTITY_REMEDY =
             "pass a key file from age-keygen with --identity FILE";
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     private final List<RecipientStanzaReader> keys;
+    private final List<String> texts;
 
-    private AgeIdentities(List<RecipientStanzaReader> keys) {
+    private AgeIdentities(List<RecipientStanzaReader> keys, List<String> texts) {
+        this.texts = List.copyOf(texts);
         this.keys = List.copyOf(keys);
     }
 
@@ -47,6 +53,7 @@ public final class AgeIdentities {
             throw refused(file + " is too large to be an identity file", IDENTITY_REMEDY);
         }
         var keys = new ArrayList<RecipientStanzaReader>();
+        var texts = new ArrayList<String>();
         var number = 0;
         for (var line : lines(file)) {
             number++;
@@ -54,11 +61,12 @@ public final class AgeIdentities {
                 continue;
             }
             keys.add(key(file, number, line.strip()));
+            texts.add(line.strip());
         }
         if (keys.isEmpty()) {
             throw refused(file + " contains no age identity", IDENTITY_REMEDY);
         }
-        return new AgeIdentities(keys);
+        return new AgeIdentities(keys, texts);
     }
 
     private static List<String> lines(Path file) throws IOException {
@@ -87,6 +95,21 @@ public final class AgeIdentities {
                 problem,
                 "Nothing was changed.",
                 remedy);
+    }
+
+    /// Returns the public keys of these identities.
+    public AgeRecipients recipients() {
+        var recipients = new ArrayList<String>();
+        try {
+            for (var text : texts) {
+                var identity =
+                        new SecretKeySpec(text.getBytes(StandardCharsets.US_ASCII), "X25519");
+                recipients.add(new X25519KeyFactory().translateKey(identity).toString());
+            }
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK does not support age encryption", e);
+        }
+        return new AgeRecipients(recipients);
     }
 
     public boolean any() {

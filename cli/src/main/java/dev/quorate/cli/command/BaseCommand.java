@@ -20,6 +20,7 @@ public abstract class BaseCommand implements Callable<Integer> {
     @Spec protected CommandSpec spec;
 
     private @Nullable Environment environment;
+    private @Nullable AppContext app;
 
     /// Sets the environment. The command tree calls this before the command runs.
     public final BaseCommand in(Environment environment) {
@@ -31,8 +32,18 @@ public abstract class BaseCommand implements Callable<Integer> {
         return Objects.requireNonNull(environment);
     }
 
-    protected final AppContext app() {
-        return environment().app();
+    protected final synchronized AppContext app() {
+        if (app == null) {
+            app = environment().app();
+        }
+        return app;
+    }
+
+    /// Closes what [#app] has opened. This is called after the command has run.
+    public final synchronized void finish() {
+        if (app != null) {
+            app.close();
+        }
     }
 
     protected final Caller caller() {

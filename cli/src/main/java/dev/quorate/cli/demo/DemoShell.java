@@ -11,6 +11,7 @@ import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.ShutdownHook;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.json.JsonFormat;
+import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
 import picocli.CommandLine;
 
@@ -69,6 +70,7 @@ final class DemoShell implements AutoCloseable {
         this.userStore = userStore;
         var demoVariables = new HashMap<>(variables);
         demoVariables.put("QUORATE_HOME", stateRoot.toString());
+        demoVariables.remove(EtcdStateSettings.URL);
         this.environment =
                 new Environment(
                         demoVariables,

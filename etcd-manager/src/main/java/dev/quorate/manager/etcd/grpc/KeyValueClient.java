@@ -150,7 +150,7 @@ public final class KeyValueClient implements AutoCloseable {
             long modRevision,
             long version,
             long lease) {
-        private static Entry of(KeyValue pair) {
+        static Entry of(KeyValue pair) {
             return new Entry(
                     pair.getKey().getBytes(),
                     pair.getValue().getBytes(),
@@ -277,18 +277,28 @@ public final class KeyValueClient implements AutoCloseable {
         await("lease revocation", () -> client.getLeaseClient().revoke(lease));
     }
 
-    private <T> T await(String call, Supplier<CompletableFuture<T>> request)
+    Client client() {
+        return client;
+    }
+
+    <T> T await(String call, Supplier<CompletableFuture<T>> request)
+            throws EtcdException, InterruptedException {
+        return await(call, deadline, request);
+    }
+
+    <T> T await(String call, Duration timeout, Supplier<CompletableFuture<T>> request)
             throws EtcdException, InterruptedException {
         try {
-            return login.run(GrpcEtcd.within(deadline), () -> await(request.get()));
+            return login.run(GrpcEtcd.within(timeout), () -> await(request.get(), timeout));
         } catch (StatusException e) {
-            throw GrpcFailures.of(where, call, deadline, e.getStatus(), e);
+            throw GrpcFailures.of(where, call, timeout, e.getStatus(), e);
         }
     }
 
-    private <T> T await(CompletableFuture<T> pending) throws StatusException, InterruptedException {
+    private static <T> T await(CompletableFuture<T> pending, Duration timeout)
+            throws StatusException, InterruptedException {
         try {
-            return pending.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
+            return pending.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             throw Status.DEADLINE_EXCEEDED.withCause(e).asException();
         } catch (ExecutionException e) {

@@ -1,10 +1,9 @@
 package dev.quorate.manager.state.file;
 
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ProcessStart;
 import dev.quorate.manager.json.RecordFile;
+import dev.quorate.manager.state.ClaimableLocks;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.StateStore.EpochSource;
 
@@ -33,7 +32,7 @@ import java.util.concurrent.locks.LockSupport;
 /// cannot block others indefinitely.
 ///
 /// @param past lets epochs continue if their files are lost
-public record FileLockManager(Path directory, EpochSource past) implements LockManager {
+public record FileLockManager(Path directory, EpochSource past) implements ClaimableLocks {
 
     public FileLockManager(Path directory) {
         this(directory, () -> 0);
@@ -46,58 +45,13 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
     /// machine may have slept.
     private static final Duration STALE_HEARTBEAT_WAIT = Duration.ofMillis(1_200);
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-
-    /// The time the daemon may take to finish its current step. Stopping a member is the longest
-    /// step.
-    private static final Duration YIELD_MAX = Duration.ofSeconds(40);
-
     @Override
-    public HeldLock take(Role role, String what, String user) throws IOException {
-        return take(role, what, user, false);
+    public void withdrawClaim(Role role) throws IOException {
+        Files.deleteIfExists(directory.resolve(claim(role)));
     }
 
     @Override
-    public HeldLock takeYielding(Role role, String what, String user) throws IOException {
-        return take(role, what, user, true);
-    }
-
-    @Override
-    public HeldLock claim(Role role, String what, String user, Duration timeout)
-            throws IOException, InterruptedException {
-        var begun = System.nanoTime();
-        try {
-            while (true) {
-                try {
-                    return take(role, what, user, false);
-                } catch (OperatorException busy) {
-                    if (busy.failure() != Failure.BUSY) {
-                        throw busy;
-                    }
-                    var yields = holder(role).map(Holder::yields).orElse(true);
-                    var waited = Duration.ofNanos(System.nanoTime() - begun);
-                    if (waited.compareTo(yields ? longer(timeout, YIELD_MAX) : timeout) >= 0) {
-                        throw busy;
-                    }
-                    if (yields) {
-                        requestYield(role, what, user);
-                    }
-                }
-                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-                if (Thread.interrupted()) {
-                    throw new InterruptedException();
-                }
-            }
-        } finally {
-            Files.deleteIfExists(directory.resolve(claim(role)));
-        }
-    }
-
-    private static Duration longer(Duration one, Duration other) {
-        return one.compareTo(other) > 0 ? one : other;
-    }
-
-    private void requestYield(Role role, String what, String user) throws IOException {
+    public void requestYield(Role role, String what, String user) throws IOException {
         new RecordFile<>(directory.resolve(claim(role)), Holder.class)
                 .write(Holder.self(what, user, false, 0));
     }
@@ -111,7 +65,8 @@ public record FileLockManager(Path directory, EpochSource past) implements LockM
                 .filter(_ -> modified(file).filter(FileLockManager::fresh).isPresent());
     }
 
-    private HeldLock take(Role role, String what, String user, boolean yields) throws IOException {
+    @Override
+    public HeldLock take(Role role, String what, String user, boolean yields) throws IOException {
         FileStateStore.requireWritable(directory);
         var current = current(role);
         if (current.isPresent() && alive(role, current.get())) {

@@ -1,0 +1,99 @@
+package dev.quorate.app;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.encryption.DecryptionException;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.etcd.EtcdStateSettings;
+import dev.quorate.manager.state.etcd.EtcdStateStore;
+import dev.quorate.manager.state.etcd.StateCipher;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+
+/// The connections of one command to state stores in etcd, by URL.
+final class SharedStates {
+    private final Map<String, StateDirectory> open = new HashMap<>();
+
+    synchronized StateDirectory open(String url, Map<String, String> variables, Path root)
+            throws IOException {
+        var state = open.get(url);
+        if (state == null) {
+            var settings = EtcdStateSettings.parse(url, variables);
+            var store =
+                    EtcdStateStore.open(settings, AgeCipher.of(settings.url(), variables), root);
+            try {
+                state = new StateDirectory(root, store);
+            } catch (IOException | RuntimeException failed) {
+                store.close();
+                throw failed;
+            }
+            open.put(url, state);
+        }
+        return state;
+    }
+
+    synchronized void close() {
+        for (var state : open.values()) {
+            state.stateStore().close();
+        }
+        open.clear();
+    }
+
+    private record AgeCipher(String url, Path file, AgeIdentities identities)
+            implements StateCipher {
+        static StateCipher of(String url, Map<String, String> variables) throws IOException {
+            var variable = EtcdStateSettings.IDENTITY;
+            var remedy =
+                    "set %s to the identity file that all managers of this state share\nage-keygen -o state.key  # only for a new state"
+                            .formatted(variable);
+            var file =
+                    EtcdStateSettings.file(variables, variable)
+                            .orElseThrow(() ->
+                                    EtcdStateSettings.invalid(
+                                            "%s is not set; the state at %s needs an age identity"
+                                                    .formatted(variable, url),
+                                            remedy));
+            try {
+                return new AgeCipher(url, file, AgeIdentities.read(file));
+            } catch (OperatorException invalid) {
+                throw EtcdStateSettings.invalid(variable + ": " + invalid.problem(), remedy);
+            }
+        }
+
+        @Override
+        public byte[] encrypt(byte[] plain) throws IOException {
+            var encrypted = new ByteArrayOutputStream();
+            try (var out = identities.recipients().encrypt(encrypted)) {
+                out.write(plain);
+            }
+            return encrypted.toByteArray();
+        }
+
+        @Override
+        public byte[] decrypt(byte[] encrypted) throws IOException {
+            try (var in = identities.decrypt(new ByteArrayInputStream(encrypted))) {
+                return in.readAllBytes();
+            } catch (DecryptionException failed) {
+                if (failed.reason() != DecryptionException.Reason.WRONG_IDENTITY) {
+                    throw failed;
+                }
+                throw new OperatorException(
+                        Failure.WRONG_KEY,
+                        ErrorCode.WRONG_IDENTITY,
+                        "%s: %s cannot decrypt the state at %s"
+                                .formatted(EtcdStateSettings.IDENTITY, file, url),
+                        "Nothing was changed.",
+                        "set %s to the identity file that the other managers use"
+                                .formatted(EtcdStateSettings.IDENTITY),
+                        failed);
+            }
+        }
+    }
+}

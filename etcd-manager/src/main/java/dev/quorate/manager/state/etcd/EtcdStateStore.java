@@ -1,0 +1,445 @@
+package dev.quorate.manager.state.etcd;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
+import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
+import dev.quorate.manager.etcd.grpc.PrefixClient.Guard;
+import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.ManagerIdentity;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.StateStore;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
+
+/// Stores the state below a prefix of an etcd cluster.
+///
+/// A value is the key `data/KEY`, followed by the chunks `data/KEY#00000001` and so on. A write is
+/// atomic up to 1 MiB; only logs grow larger. [LeaseLocks] fences every write. The key `check`
+/// holds encrypted text, which reveals a wrong identity before it is used.
+public final class EtcdStateStore implements StateStore {
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdStateStore.class);
+    private static final String DATA = "data/";
+    private static final String CHECK = "check";
+
+    /// etcd refuses requests above 1.5 MiB by default.
+    private static final int REQUEST_BYTES_MAX = 1 << 20;
+
+    /// An append rewrites the last chunk, and etcd keeps each version until it is compacted.
+    private static final int APPEND_BYTES_MAX = 8 << 10;
+
+    /// etcd allows 128 guards and 128 changes in a transaction by default.
+    private static final int BATCH_MAX = 24;
+
+    private final EtcdStateSettings settings;
+    private final StateCipher cipher;
+    private final StateSession session;
+    private final LeaseLocks locks;
+    private final FileCopies copies;
+    private final NavigableMap<String, Deferred> deferred = new ConcurrentSkipListMap<>();
+    private final Object flushing = new Object();
+    private final Map<String, Thread> changing = new ConcurrentHashMap<>();
+
+    /// Empty until the first write to the store.
+    private volatile String id = "";
+
+    /// A write that has not been sent, with the locks that fenced it when it was made.
+    private record Deferred(String key, byte[] value, List<LeaseLocks.Held> fences, UUID version) {}
+
+    private EtcdStateStore(EtcdStateSettings settings, StateCipher cipher, Path root) {
+        this.settings = settings;
+        this.cipher = cipher;
+        this.session = new StateSession(settings);
+        this.locks = new LeaseLocks(session, this::flush);
+        this.copies = new FileCopies(root, cipher, () -> id);
+    }
+
+    /// Connects and checks the settings. It writes nothing.
+    ///
+    /// @param root the directory for the copies of [#files]
+    /// @throws OperatorException if etcd is unavailable, or a credential or the identity is wrong
+    public static EtcdStateStore open(EtcdStateSettings settings, StateCipher cipher, Path root)
+            throws IOException {
+        var store = new EtcdStateStore(settings, cipher, root);
+        try {
+            store.checkIdentity();
+        } catch (IOException | RuntimeException failed) {
+            store.close();
+            throw failed;
+        }
+        store.session.start(() -> {
+            store.flush();
+            store.locks.removeAbandoned();
+        });
+        return store;
+    }
+
+    private void checkIdentity() throws IOException {
+        var check = session.readLatest(CHECK);
+        if (check.isPresent()) {
+            var _ = cipher.decrypt(check.get().value());
+            id = FileCopies.tag(check.get().value());
+        }
+    }
+
+    /// Binds a new store to this process's identity, unless another process is faster.
+    private void initialize() throws IOException {
+        if (id.isEmpty()) {
+            var check = cipher.encrypt(CHECK.getBytes(StandardCharsets.UTF_8));
+            var _ =
+                    session.commit(
+                            List.of(new Guard.CreatedAt(CHECK, 0)),
+                            List.of(new Change.Put(CHECK, check, 0)));
+            checkIdentity();
+        }
+    }
+
+    public EtcdStateSettings settings() {
+        return settings;
+    }
+
+    @Override
+    public boolean shared() {
+        return true;
+    }
+
+    @Override
+    public String location(String key) {
+        return key.isEmpty() ? settings.url() : settings.url() + "/" + DATA + key;
+    }
+
+    @Override
+    public void cache() {
+        session.cache();
+    }
+
+    @Override
+    public Optional<String> problem() {
+        return session.problem();
+    }
+
+    /// Returns the end of the range of a value's chunks.
+    private static String end(String key) {
+        return DATA + key + "$";
+    }
+
+    private static String chunk(String key, int index) {
+        return index == 0 ? DATA + key : DATA + key + "#%08d".formatted(index);
+    }
+
+    private static String below(String directory) {
+        return directory.isEmpty() ? "" : directory + "/";
+    }
+
+    private static Optional<byte[]> join(NavigableMap<String, Entry> chunks) {
+        var value = new ByteArrayOutputStream();
+        chunks.values().forEach(chunk -> value.writeBytes(chunk.value()));
+        return chunks.isEmpty() ? Optional.empty() : Optional.of(value.toByteArray());
+    }
+
+    @Override
+    public Optional<byte[]> read(String key) {
+        var unsent = deferred.get(key);
+        return unsent != null
+                ? Optional.of(unsent.value().clone())
+                : join(session.read(DATA + key, end(key)));
+    }
+
+    @Override
+    public StateStamp stamp(String key) {
+        var unsent = deferred.get(key);
+        if (unsent != null) {
+            return new StateStamp(unsent.value().length, unsent.version());
+        }
+        var chunks = session.read(DATA + key, end(key)).values();
+        return chunks.isEmpty()
+                ? StateStamp.MISSING
+                : new StateStamp(
+                        chunks.stream().mapToLong(chunk -> chunk.value().length).sum(),
+                        chunks.stream().mapToLong(Entry::modRevision).max().orElseThrow());
+    }
+
+    @Override
+    public boolean exists(String key) {
+        return stamp(key).bytes() >= 0 || !list(key).isEmpty();
+    }
+
+    @Override
+    public List<String> list(String directory) {
+        var names = WatchedCopy.names(deferred, below(directory));
+        names.addAll(session.names(DATA + below(directory)));
+        return names.stream().filter(name -> !name.contains("#")).toList();
+    }
+
+    @Override
+    public void write(String key, byte[] value, Durability durability) throws IOException {
+        initialize();
+        if (durability != Durability.SYNC && value.length <= REQUEST_BYTES_MAX) {
+            deferred.put(
+                    key, new Deferred(key, value.clone(), locks.fences(key), UUID.randomUUID()));
+            return;
+        }
+        flush(key);
+        write(key, value, locks.fences(key), List.of());
+    }
+
+    /// @param finish changes to make together with the last chunk
+    private void write(
+            String key, byte[] value, List<LeaseLocks.Held> fences, List<Change> finish) {
+        for (int index = 0, from = 0;
+                index == 0 || from < value.length;
+                index++, from += REQUEST_BYTES_MAX) {
+            int to = Math.min(value.length, from + REQUEST_BYTES_MAX);
+            var part = Arrays.copyOfRange(value, from, to);
+            var changes =
+                    new ArrayList<>(
+                            index == 0
+                                    ? replace(key, part)
+                                    : List.of(new Change.Put(chunk(key, index), part, 0)));
+            if (to == value.length) {
+                changes.addAll(finish);
+            }
+            commit(fences, changes);
+        }
+    }
+
+    private static List<Change> replace(String key, byte[] value) {
+        return List.of(
+                new Change.Put(DATA + key, value, 0), new Change.Delete(chunk(key, 1), end(key)));
+    }
+
+    private void commit(List<LeaseLocks.Held> fences, List<Change> changes) {
+        locks.commit(fences, List.of(), changes).orElseThrow(LockManager::lockLost);
+    }
+
+    /// Sends deferred writes first if they affect a key, so that they cannot overwrite it later.
+    private void flush(String key) {
+        if (deferred.containsKey(key) || !WatchedCopy.names(deferred, below(key)).isEmpty()) {
+            flush();
+        }
+    }
+
+    private void flush() {
+        synchronized (flushing) {
+            var batch = new ArrayList<Deferred>();
+            long bytes = 0;
+            for (var write : List.copyOf(deferred.values())) {
+                if (batch.size() == BATCH_MAX || bytes + write.value().length > REQUEST_BYTES_MAX) {
+                    send(batch);
+                    batch.clear();
+                    bytes = 0;
+                }
+                batch.add(write);
+                bytes += write.value().length;
+            }
+            if (!batch.isEmpty()) {
+                send(batch);
+            }
+        }
+    }
+
+    /// Sends deferred writes, and drops those whose lock was lost.
+    private void send(List<Deferred> batch) {
+        try {
+            commit(
+                    batch.stream().flatMap(write -> write.fences().stream()).distinct().toList(),
+                    batch.stream()
+                            .flatMap(write -> replace(write.key(), write.value()).stream())
+                            .toList());
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.LOCK_LOST) {
+                throw failed;
+            }
+            if (batch.size() > 1) {
+                batch.forEach(write -> send(List.of(write)));
+            }
+        }
+        batch.forEach(write -> deferred.remove(write.key(), write));
+    }
+
+    @Override
+    public void append(String key, String line) throws IOException {
+        initialize();
+        flush(key);
+        var fences = locks.fences(key);
+        var chunks = session.read(DATA + key, end(key));
+        while (!append(key, line, chunks, fences)) {
+            chunks = session.readLatest(DATA + key, end(key));
+        }
+    }
+
+    /// @return false if the value has changed since its chunks were read
+    private boolean append(
+            String key,
+            String line,
+            NavigableMap<String, Entry> chunks,
+            List<LeaseLocks.Held> fences) {
+        var guards = new ArrayList<Guard>();
+        var target = chunk(key, chunks.size());
+        guards.add(new Guard.CreatedAt(target, 0));
+        var content = new ByteArrayOutputStream();
+        if (!chunks.isEmpty()) {
+            for (var known : List.of(chunks.firstEntry(), chunks.lastEntry())) {
+                guards.add(new Guard.ModifiedAt(known.getKey(), known.getValue().modRevision()));
+            }
+            var last = chunks.lastEntry().getValue().value();
+            if (last.length < APPEND_BYTES_MAX) {
+                target = chunks.lastKey();
+                content.writeBytes(last);
+            }
+            if (last.length > 0 && last[last.length - 1] != '\n') {
+                content.write('\n');
+            }
+        }
+        content.writeBytes((line + "\n").getBytes(StandardCharsets.UTF_8));
+        return locks.commit(
+                        fences, guards, List.of(new Change.Put(target, content.toByteArray(), 0)))
+                .isPresent();
+    }
+
+    @Override
+    public void delete(String key) {
+        flush(key);
+        var changes = new ArrayList<>(removal(key));
+        var epochs = LeaseLocks.EPOCHS + below(key);
+        changes.add(new Change.Delete(epochs, epochs + WatchedCopy.LAST));
+        commit(locks.fences(key), changes);
+    }
+
+    private static List<Change> removal(String key) {
+        var directory = DATA + below(key);
+        return List.of(
+                new Change.Delete(DATA + key, end(key)),
+                new Change.Delete(directory, directory + WatchedCopy.LAST));
+    }
+
+    @Override
+    public void move(String from, String to) throws IOException {
+        flush(from);
+        flush(to);
+        var fences =
+                Stream.of(from, to).flatMap(key -> locks.fences(key).stream()).distinct().toList();
+        var value = join(session.readLatest(DATA + from, end(from)));
+        if (value.isPresent()) {
+            write(to, value.get(), fences, removal(from));
+            return;
+        }
+        var source = DATA + below(from);
+        var entries = session.readLatest(source, source + WatchedCopy.LAST);
+        if (entries.isEmpty()) {
+            throw new NoSuchFileException(location(from));
+        }
+        entries.forEach((key, entry) ->
+                commit(
+                        fences,
+                        List.of(
+                                new Change.Put(
+                                        DATA + below(to) + key.substring(source.length()),
+                                        entry.value(),
+                                        0))));
+        commit(fences, removal(from));
+    }
+
+    @Override
+    public Path files(String key) {
+        try {
+            if (!isChanging(key) && !copies.isCurrent(key, read(key))) {
+                initialize();
+                try (var _ = copies.lock(key)) {
+                    // Another process may have made a copy that is newer than this one's cache.
+                    copies.update(
+                            key,
+                            problem().isPresent()
+                                    ? read(key)
+                                    : session.readLatest(DATA + key).map(Entry::value));
+                }
+            }
+            return copies.path(key);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private boolean isChanging(String key) {
+        return Thread.currentThread().equals(changing.get(key));
+    }
+
+    @Override
+    public void changeFiles(String key, FileChange change) throws IOException {
+        if (isChanging(key)) {
+            change.run();
+            return;
+        }
+        try (var _ = mutex(key + ".lock");
+                var _ = copies.lock(key)) {
+            changing.put(key, Thread.currentThread());
+            try {
+                var fences = locks.fences(key);
+                copies.change(
+                        key,
+                        read(key),
+                        change,
+                        archive -> {
+                            if (archive.isPresent() && archive.get().length > REQUEST_BYTES_MAX) {
+                                throw new IOException(
+                                        "cannot store %s in etcd: it exceeds 1 MiB"
+                                                .formatted(copies.path(key)));
+                            }
+                            commit(
+                                    fences,
+                                    archive.map(value -> replace(key, value)).orElse(removal(key)));
+                        });
+            } finally {
+                changing.remove(key);
+            }
+        }
+    }
+
+    @Override
+    public LockManager locks(String directory, EpochSource past) {
+        return locks.new Roles(directory, this, past);
+    }
+
+    @Override
+    public Closeable mutex(String key) throws IOException {
+        initialize();
+        return locks.mutex(key);
+    }
+
+    @Override
+    public void requireWritable() throws IOException {
+        ManagerIdentity.requireWritable(this);
+    }
+
+    @Override
+    public void close() {
+        if (problem().isEmpty()) {
+            StateSession.cleanUp(this::flush);
+        }
+        if (!deferred.isEmpty()) {
+            LOG.atWarn()
+                    .addKeyValue("records", deferred.size())
+                    .log("cannot save status records: the state cluster is unavailable");
+        }
+        session.close();
+    }
+}

@@ -1,0 +1,11 @@
+package dev.quorate.manager.state.etcd;
+
+import java.io.IOException;
+
+/// Encrypts the files that are stored in etcd.
+public interface StateCipher {
+    byte[] encrypt(byte[] plain) throws IOException;
+
+    /// @throws dev.quorate.OperatorException if the data was encrypted with another key
+    byte[] decrypt(byte[] encrypted) throws IOException;
+}

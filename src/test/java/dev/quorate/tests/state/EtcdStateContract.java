@@ -1,0 +1,108 @@
+package dev.quorate.tests.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.app.AppContext;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.StateStore.Durability;
+import dev.quorate.tests.fixture.StateEtcd;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.UUID;
+
+/// The behavior of the etcd store with and without its cache. The managers share no directory.
+abstract class EtcdStateContract extends StateStoreContract {
+    @SuppressWarnings("NullAway.Init") // set before all tests
+    static StateEtcd state;
+
+    final String prefix = UUID.randomUUID().toString();
+    private final List<AppContext> managers = new ArrayList<>();
+
+    @BeforeAll
+    static void startEtcd(@TempDir Path etcdDirectory) throws IOException {
+        state = StateEtcd.start(etcdDirectory);
+    }
+
+    @AfterAll
+    static void stopEtcd() {
+        state.close();
+    }
+
+    @AfterEach
+    void disconnect() {
+        managers.forEach(AppContext::close);
+    }
+
+    @Override
+    StateStore open(String manager) throws IOException {
+        var variables = new HashMap<>(state.variables(prefix));
+        variables.put("QUORATE_HOME", directory.resolve(manager).toString());
+        managers.add(new AppContext(variables, InstantSource.system()));
+        return managers.getLast().stateDirectory().stateStore();
+    }
+
+    @Test
+    void holderThatLostItsLeaseWritesNothing() throws Exception {
+        var store = open("a");
+        write(store, RECORD, "before");
+        store.changeFiles(PKI, () -> Files.writeString(store.files(PKI), "before"));
+        var lost = locks(store).take(Role.OPERATION, "member replace", "ana");
+        for (var lease : state.etcd().etcdctl("lease", "list").lines().skip(1).toList()) {
+            state.etcd().etcdctl("lease", "revoke", lease);
+        }
+
+        assertFails(ErrorCode.LOCK_LOST, lost::check);
+        assertFails(ErrorCode.LOCK_LOST, () -> lost.raiseAbove(99));
+        assertFails(ErrorCode.LOCK_LOST, () -> write(store, RECORD, "late"));
+        assertFails(ErrorCode.LOCK_LOST, () -> store.append(RECORD, "late"));
+        assertFails(ErrorCode.LOCK_LOST, () -> store.delete("clusters/prod"));
+        assertFails(ErrorCode.LOCK_LOST, () -> store.move(RECORD, "elsewhere"));
+        assertFails(
+                ErrorCode.LOCK_LOST,
+                () -> store.changeFiles(PKI, () -> Files.writeString(store.files(PKI), "late")));
+        assertFails(ErrorCode.LOCK_LOST, () -> locks(store).take(Role.BACKUP, "prune", "ana"));
+        var other = open("b");
+        try (var successor = locks(other).take(Role.OPERATION, "daemon", "root")) {
+            store.write(RECORD, "late".getBytes(UTF_8), Durability.DEFERRED);
+            store.write("clusters/prod2/status", "unaffected".getBytes(UTF_8), Durability.DEFERRED);
+            lost.close();
+            successor.check();
+        }
+
+        await().until(() -> read(other, "clusters/prod2/status").equals("unaffected"));
+        for (var manager : List.of(store, other)) {
+            assertThat(read(manager, RECORD)).isEqualTo("before");
+            assertThat(manager.files(PKI)).hasContent("before");
+        }
+    }
+
+    @Test
+    void closingFreesLocksAndSendsDeferredWrites() throws IOException {
+        var store = open("a");
+        var _ = locks(store).take(Role.OPERATION, "member replace", "ana");
+        store.write(RECORD, "last".getBytes(UTF_8), Durability.DEFERRED);
+
+        disconnect();
+
+        var other = open("b");
+        assertThat(locks(other).holder(Role.OPERATION)).isEmpty();
+        assertThat(read(other, RECORD)).isEqualTo("last");
+    }
+}

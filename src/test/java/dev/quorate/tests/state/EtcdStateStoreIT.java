@@ -1,0 +1,65 @@
+package dev.quorate.tests.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.InProcessCli;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.InstantSource;
+import java.util.HashMap;
+
+class EtcdStateStoreIT extends EtcdStateContract {
+    @Test
+    void storesFilesAsAgeCiphertext() throws Exception {
+        var store = open("a");
+        store.changeFiles(PKI, () -> Files.writeString(store.files(PKI), "PRIVATE KEY"));
+
+        assertThat(read(store, PKI))
+                .startsWith("age-encryption.org/v1")
+                .doesNotContain("PRIVATE KEY", "UFJJVkFURSBLRVk");
+    }
+
+    @Test
+    void discardsEditOfLocalCopy() throws IOException {
+        var store = open("a");
+        store.changeFiles("spec", () -> Files.writeString(store.files("spec"), "stored"));
+
+        Files.writeString(store.files("spec"), "edited on one machine");
+
+        assertThat(store.files("spec")).hasContent("stored");
+    }
+
+    @Test
+    void namesTheWrongSettingAndChangesNothing() throws Exception {
+        write(open("a"), RECORD, "value");
+        var before = state.etcd().etcdctl("get", "--prefix", "/", "--keys-only");
+        var otherIdentity =
+                Files.writeString(
+                        directory.resolve("other.key"),
+                        "AGE-SECRET-KEY-15RQHCLQ9TE9UAJNAVPVM4D0JNEWPQXQZQS3Z2TLDNKR8SXA3EWLQ6WHRKS");
+
+        assertRefused("QUORATE_STATE", "etcd://127.0.0.1:2379", 2, "not a valid state URL");
+        assertRefused("QUORATE_STATE", "etcd://127.0.0.1:1/quorate", 15, "Connection refused");
+        assertRefused("QUORATE_STATE_CACERT", "", 2, "TLS failed");
+        assertRefused("QUORATE_STATE_CERT", directory + "/none", 2, "not a readable file");
+        assertRefused("QUORATE_STATE_KEY", otherIdentity.toString(), 2, "other.key");
+        assertRefused("QUORATE_STATE_IDENTITY", "", 2, "is not set");
+        assertRefused("QUORATE_STATE_IDENTITY", otherIdentity.toString(), 12, "cannot decrypt");
+
+        assertThat(state.etcd().etcdctl("get", "--prefix", "/", "--keys-only")).isEqualTo(before);
+        assertThat(directory.resolve("b")).doesNotExist();
+    }
+
+    private void assertRefused(String variable, String value, int exitCode, String cause) {
+        var variables = new HashMap<>(state.variables(prefix));
+        variables.put(variable, value);
+        var run =
+                new InProcessCli(directory.resolve("b"), InstantSource.system(), variables)
+                        .run("cluster", "list");
+
+        assertThat(run.expect(exitCode).err()).contains(variable, cause, "Nothing was changed.");
+    }
+}
