@@ -153,7 +153,7 @@ public final class AppContext {
                 names.isEmpty() ? Failure.NOT_FOUND : Failure.BAD_INPUT,
                 names.isEmpty() ? ErrorCode.NO_CLUSTER : ErrorCode.AMBIGUOUS_CLUSTER,
                 names.isEmpty()
-                        ? "no clusters found in " + state.root()
+                        ? "no clusters found in " + state.stateStore().location("")
                         : "no cluster specified, and there are several: "
                                 + String.join(", ", names),
                 "Nothing was changed.",

@@ -5,6 +5,9 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.DecryptionException;
+import dev.quorate.manager.state.ManagerIdentity;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 import dev.quorate.manager.state.etcd.EtcdStateStore;
@@ -16,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /// The connections of one command to state stores in etcd, by URL.
 final class SharedStates {
@@ -30,6 +34,7 @@ final class SharedStates {
                     EtcdStateStore.open(settings, AgeCipher.of(settings.url(), variables), root);
             try {
                 state = new StateDirectory(root, store);
+                requireNoOtherState(root, store);
             } catch (IOException | RuntimeException failed) {
                 store.close();
                 throw failed;
@@ -37,6 +42,26 @@ final class SharedStates {
             open.put(url, state);
         }
         return state;
+    }
+
+    /// Refuses a directory that manages its own clusters. The copies of shared files would replace
+    /// the spec and keys of a cluster with the same name.
+    private static void requireNoOtherState(Path root, StateStore store) throws IOException {
+        var local = StateDirectory.open(root);
+        if (!local.clusters().isEmpty()
+                && !managerUid(local.stateStore()).equals(managerUid(store))) {
+            throw EtcdStateSettings.invalid(
+                    "cannot use the state at %s: %s has its own clusters"
+                            .formatted(store.location(""), root),
+                    "set QUORATE_HOME to another directory\nQUORATE_STATE= quorate state migrate --to %s  # or move these clusters to an unused prefix"
+                            .formatted(store.location("")));
+        }
+    }
+
+    private static Optional<String> managerUid(StateStore store) throws IOException {
+        return new StateRecord<>(store, ManagerIdentity.KEY, ManagerIdentity.class)
+                .readEssential()
+                .map(ManagerIdentity::managerUid);
     }
 
     synchronized void close() {

@@ -38,6 +38,9 @@ final class ChangeAnalysis extends ArchCondition<JavaClass> {
                     .map(method -> Pattern.compile(".*\\." + method.replaceFirst("\\.", "\\\\.")))
                     .toList();
 
+    /// Updates a machine's copy of shared files, which is part of reading them.
+    private static final String REFRESH = "dev.quorate.manager.state.etcd.EtcdStateStore.files(";
+
     private static final Pattern LOWER_MODULES =
             Pattern.compile("dev\\.quorate\\.(io|certs|manager|backup|restore)\\b.*");
 
@@ -100,7 +103,8 @@ final class ChangeAnalysis extends ArchCondition<JavaClass> {
                 .<JavaCodeUnit>flatMap(access -> access.getTarget().resolveMember().stream())
                 .filter(ChangeAnalysis::isInLowerModule)
                 .flatMap(callee -> Stream.concat(Stream.of(callee), overrides(callee)))
-                .filter(ChangeAnalysis::isInLowerModule);
+                .filter(ChangeAnalysis::isInLowerModule)
+                .filter(callee -> !callee.getFullName().startsWith(REFRESH));
     }
 
     private static Stream<JavaCodeUnit> overrides(JavaCodeUnit method) {

@@ -57,6 +57,7 @@ class StoredFormatsTest {
                     "manager.state.ReconcileStatus",
                     "manager.state.directory.StoredClusterState$Conditions",
                     "manager.state.directory.StoredClusterState$Indexes",
+                    "manager.state.etcd.FileCopies$Archive",
                     "manager.state.ManagerIdentity",
                     "restore.RestoreCheckpoint",
                     "restore.RestoreRates",

@@ -6,14 +6,20 @@ import static org.awaitility.Awaitility.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.app.AppContext;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.StateStore.Durability;
+import dev.quorate.tests.fixture.ExternalEtcd;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
 
 class CachedEtcdStateStoreIT extends EtcdStateContract {
     @Override
@@ -55,5 +61,88 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
             write(other, RECORD, "after");
         }
         await().until(() -> read(store, RECORD).equals("after"));
+    }
+
+    @Test
+    @Tag("full")
+    void keepsLockAndCacheWhileOneMemberHangs() throws Exception {
+        try (var three =
+                ExternalEtcd.start(
+                        "3.6.16", directory.resolve("etcd"), 3, ExternalEtcd.Transport.PLAIN)) {
+            var addresses = three.endpoints().stream().map(Object::toString).toList();
+            var app =
+                    new AppContext(
+                            Map.of(
+                                    "QUORATE_HOME",
+                                    directory.resolve("a").toString(),
+                                    "QUORATE_STATE_IDENTITY",
+                                    state.identity().toString()),
+                            InstantSource.system());
+            try {
+                var store =
+                        app.stateDirectory("etcd+http://" + String.join(",", addresses) + "/q")
+                                .stateStore();
+                store.cache();
+                var lock = locks(store).take(Role.LEADER, "daemon", "root");
+
+                three.member(1).freeze();
+                // A lease that is not renewed expires before this one.
+                var lease =
+                        await().atMost(Duration.ofSeconds(30))
+                                .ignoreExceptions()
+                                .until(
+                                        () ->
+                                                three.etcdctl(
+                                                                three.member(2),
+                                                                "lease",
+                                                                "grant",
+                                                                "12")
+                                                        .split(" ", -1)[1],
+                                        _ -> true);
+                three.etcdctl(
+                        three.member(2), "put", "/q/data/timer", "running", "--lease=" + lease);
+                await().atMost(Duration.ofSeconds(30)).until(() -> store.exists("timer"));
+                await().atMost(Duration.ofSeconds(30)).until(() -> !store.exists("timer"));
+
+                await().until(() -> store.problem().isEmpty());
+                lock.check();
+            } finally {
+                app.close();
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void reportsFullDatabase() throws Exception {
+        try (var small =
+                ExternalEtcd.start(
+                        "3.6.16",
+                        directory.resolve("etcd"),
+                        1,
+                        ExternalEtcd.Transport.PLAIN,
+                        "--quota-backend-bytes=500000")) {
+            var app =
+                    new AppContext(
+                            Map.of(
+                                    "QUORATE_HOME",
+                                    directory.resolve("a").toString(),
+                                    "QUORATE_STATE_IDENTITY",
+                                    state.identity().toString()),
+                            InstantSource.system());
+            try {
+                var store =
+                        app.stateDirectory("etcd+http://" + small.member(1).endpoint() + "/q")
+                                .stateStore();
+
+                store.write(RECORD, new byte[600_000], Durability.DEFERRED);
+
+                await().untilAsserted(() ->
+                        assertThat(store.problem())
+                                .contains("etcdserver: mvcc: database space exceeded"));
+            } finally {
+                app.close();
+            }
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.quorate.tests.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.InProcessCli;
 
 import org.junit.jupiter.api.Test;
@@ -61,5 +62,13 @@ class EtcdStateStoreIT extends EtcdStateContract {
                         .run("cluster", "list");
 
         assertThat(run.expect(exitCode).err()).contains(variable, cause, "Nothing was changed.");
+    }
+
+    @Test
+    void refusesDirectoryWithItsOwnClusters() throws IOException {
+        var home = StateDirectory.open(directory.resolve("b"));
+        write(home.stateStore(), home.newCluster("prod").key("record.json"), "{}");
+
+        assertRefused("QUORATE_STATE", state.url(prefix), 2, "has its own clusters");
     }
 }

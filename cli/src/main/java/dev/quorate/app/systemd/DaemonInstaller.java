@@ -13,6 +13,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,16 @@ import java.util.concurrent.locks.LockSupport;
 public record DaemonInstaller(AppContext app) {
     /// The settings that the unit takes from the environment. They hold no secrets.
     private static final List<String> SETTINGS =
-            List.of("QUORATE_CACHE", "QUORATE_ETCD_BIN", "SSL_CERT_FILE", "ETCD_UNSUPPORTED_ARCH");
+            List.of(
+                    "QUORATE_CACHE",
+                    "QUORATE_ETCD_BIN",
+                    "SSL_CERT_FILE",
+                    "ETCD_UNSUPPORTED_ARCH",
+                    EtcdStateSettings.URL,
+                    EtcdStateSettings.CACERT,
+                    EtcdStateSettings.CERT,
+                    EtcdStateSettings.KEY,
+                    EtcdStateSettings.IDENTITY);
 
     /// A new daemon may have to start the members first, so a failure counts only if it lasts.
     private static final Duration FAILURE_GRACE = Duration.ofSeconds(15);

@@ -432,9 +432,7 @@ public final class EtcdStateStore implements StateStore {
 
     @Override
     public void close() {
-        if (problem().isEmpty()) {
-            StateSession.cleanUp(this::flush);
-        }
+        StateSession.cleanUp(this::flush);
         if (!deferred.isEmpty()) {
             LOG.atWarn()
                     .addKeyValue("records", deferred.size())

@@ -102,10 +102,12 @@ final class LeaseLocks {
     ///
     /// @return whether the key still existed
     private boolean remove(Guard.Holds mine) {
-        abandoned.put(mine, 1);
-        var existed = delete(mine);
-        abandoned.remove(mine);
-        return existed;
+        try {
+            return delete(mine);
+        } catch (OperatorException unknown) {
+            abandoned.put(mine, 1);
+            throw unknown;
+        }
     }
 
     private boolean delete(Guard.Holds mine) {

@@ -32,6 +32,7 @@ final class StateSession implements AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(StateSession.class);
+    private static final String FULL = "etcdserver: mvcc: database space exceeded";
     private static final Duration LEASE_TTL = Duration.ofSeconds(8);
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
@@ -47,6 +48,9 @@ final class StateSession implements AutoCloseable {
     private volatile boolean opened;
     private volatile boolean closed;
     private int connections;
+
+    /// The [System#nanoTime] until which etcd counts as full, after it has refused a write.
+    private volatile long fullUntil = System.nanoTime();
 
     private interface Call<T> {
         T on(PrefixClient client) throws EtcdException, InterruptedException;
@@ -154,7 +158,9 @@ final class StateSession implements AutoCloseable {
     }
 
     Optional<String> problem() {
-        return Optional.ofNullable(outage).map(EtcdException::getMessage);
+        return Optional.ofNullable(outage)
+                .map(EtcdException::getMessage)
+                .or(() -> Optional.of(FULL).filter(_ -> fullUntil - System.nanoTime() > 0));
     }
 
     /// Runs a write that needs the lease. A new lease replaces one that has expired.
@@ -243,6 +249,9 @@ final class StateSession implements AutoCloseable {
             opened = true;
             return result;
         } catch (EtcdException failed) {
+            if (String.valueOf(failed.getMessage()).contains(FULL)) {
+                fullUntil = System.nanoTime() + TICK.multipliedBy(5).toNanos();
+            }
             throw settings.failure(failed, opened);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
