@@ -11,6 +11,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -73,7 +74,8 @@ public final class AppContext {
     /// Returns the state that `$QUORATE_STATE` names, or else the state in [#stateRoot].
     public StateDirectory stateDirectory() throws IOException {
         var url = variables.getOrDefault(EtcdStateSettings.URL, "");
-        return url.isEmpty() ? StateDirectory.open(stateRoot()) : stateDirectory(url);
+        return (url.isEmpty() ? StateDirectory.open(stateRoot()) : stateDirectory(url))
+                .requireCurrent();
     }
 
     /// Returns the state at an `etcd://` URL. The connection stays open until [#close].
@@ -89,7 +91,7 @@ public final class AppContext {
     /// Returns [#stateRoot] for SSH connections, with the host keys that other machines have
     /// trusted.
     public Path sshRoot() {
-        if (!variables.getOrDefault("QUORATE_STATE", "").isEmpty()) {
+        if (!variables.getOrDefault(EtcdStateSettings.URL, "").isEmpty()) {
             try {
                 var _ = stateDirectory().stateStore().files(StateDirectory.KNOWN_HOSTS);
             } catch (IOException unreadable) {
@@ -102,6 +104,15 @@ public final class AppContext {
     public ClusterRegistry clusters() throws IOException {
         Tls.prepare();
         return new ClusterRegistry(stateDirectory(), clock, new SecureRandom());
+    }
+
+    /// Refuses a spec that is unsafe in shared state, and warns about a doubtful one.
+    public ClusterSpec checkSharing(ClusterSpec spec, ProgressListener progress)
+            throws IOException {
+        var check = stateDirectory().sharing();
+        check.requireSafe(spec);
+        check.warning(spec).ifPresent(warning -> progress.note("warning: " + warning));
+        return spec;
     }
 
     public PortChooser ports() {

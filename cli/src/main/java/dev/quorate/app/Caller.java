@@ -1,12 +1,18 @@
 package dev.quorate.app;
 
+import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.etcd.EtcdStateSettings;
+
 import java.util.Map;
 
 /// The user on whose behalf a service acts. The journal and locks record the name.
 public record Caller(String user) {
-    /// Returns the user who started this process, or who ran `sudo` to start it.
+    /// Returns the user who started this process, or who ran `sudo` to start it. With shared state,
+    /// the name is `user@machine`.
     public static Caller of(Map<String, String> variables) {
         var sudo = variables.getOrDefault("SUDO_USER", "");
-        return new Caller(sudo.isEmpty() ? System.getProperty("user.name", "unknown") : sudo);
+        var user = sudo.isEmpty() ? System.getProperty("user.name", "unknown") : sudo;
+        var shared = !variables.getOrDefault(EtcdStateSettings.URL, "").isEmpty();
+        return new Caller(shared ? user + "@" + Holder.thisMachine() : user);
     }
 }

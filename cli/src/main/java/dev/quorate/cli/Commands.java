@@ -10,6 +10,8 @@ import dev.quorate.cli.admin.EtcdCommand;
 import dev.quorate.cli.admin.EtcdInstallCommand;
 import dev.quorate.cli.admin.EtcdListCommand;
 import dev.quorate.cli.admin.EtcdctlCommand;
+import dev.quorate.cli.admin.StateCommand;
+import dev.quorate.cli.admin.StateMigrateCommand;
 import dev.quorate.cli.admin.UiCommand;
 import dev.quorate.cli.backup.ArchiveCommand;
 import dev.quorate.cli.backup.ArchiveStatusCommand;
@@ -133,6 +135,10 @@ final class Commands {
                     dr(),
                     certs(),
                     daemon(),
+                    new Noun(
+                            "state",
+                            StateCommand::new,
+                            new Verb("migrate", StateMigrateCommand::new)),
                     new Verb("ui", UiCommand::new),
                     etcd(),
                     new Verb("etcdctl", EtcdctlCommand::new),

@@ -144,6 +144,7 @@ public record AdoptionService(AppContext app) {
         }
         checkStore(spec, false, progress);
         var warnings = new ArrayList<>(etcd.warnings());
+        app.stateDirectory().sharing().warning(spec).ifPresent(warnings::add);
         var encrypted = !spec.backup().recipients().isEmpty();
         if (!encrypted) {
             warnings.add(

@@ -59,14 +59,23 @@ public record BackupScope(
         return at(app.stateDirectory(), app.open(name), store);
     }
 
-    /// Opens a repository for reading. The cluster may exist only in the store.
+    /// Opens a repository for reading. The cluster may exist only in the store, and a given store
+    /// is also read while shared state is unavailable.
     ///
     /// @param name null for the only cluster in the state directory
     /// @param store overrides the store in the spec
     public static BackupScope openForReading(
             AppContext app, @Nullable String name, Optional<StoreAddress> store)
             throws IOException {
-        var stateDirectory = app.stateDirectory();
+        StateDirectory stateDirectory;
+        try {
+            stateDirectory = app.stateDirectory();
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.STATE_UNAVAILABLE || name == null || store.isEmpty()) {
+                throw failed;
+            }
+            return openStoreOnly(StateDirectory.open(app.stateRoot()), label(name), store);
+        }
         if (name == null || stateDirectory.cluster(label(name)).isPresent()) {
             return at(stateDirectory, app.clusters().withBackups(app.open(name)), store);
         }

@@ -67,7 +67,10 @@ public record ClusterCreator(AppContext app) {
         OperationLock.awaitFree(app, request.name(), lockTimeout, progress);
         var clusters = app.clusters();
         var interrupted = interrupted(clusters, request.name());
-        return new Plan(request, spec(clusters, request, interrupted), interrupted.isPresent());
+        return new Plan(
+                request,
+                app.checkSharing(spec(clusters, request, interrupted), progress),
+                interrupted.isPresent());
     }
 
     /// Returns the steps that [#apply] would take.

@@ -59,7 +59,8 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
                         file,
                         LocalHostAllocator.reader(app).withCurrentSpec(current),
                         current.hosts());
-        var desired = app.clusters().keepingAssignedStore(loaded, current);
+        var desired =
+                app.checkSharing(app.clusters().keepingAssignedStore(loaded, current), progress);
         if (!desired.name().equals(current.name())) {
             throw notApplicable(
                     "%s describes cluster \"%s\", not \"%s\""

@@ -103,7 +103,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             return scope.name();
         }
         var name = DnsLabel.withSuffix(scope.name(), "-new");
-        for (int next = 2; app.stateDirectory().cluster(name).isPresent(); next++) {
+        for (int next = 2; scope.stateDirectory().cluster(name).isPresent(); next++) {
             name = DnsLabel.withSuffix(scope.name(), "-new" + next);
         }
         return name;
@@ -186,6 +186,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         var begun = unfinished.filter(Unfinished::begun);
 
         var spec = begun.isPresent() ? begun.get().spec() : spec(cluster, sources, plan, progress);
+        app.checkSharing(spec, progress);
         new ServerCheck(app, new Servers(spec, cluster.specFile().orElse(null)))
                 .requireForNewCluster(progress);
         var preview =

@@ -307,6 +307,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Replaces the spec. The next operation reconciles the cluster with it.
     public void write(ClusterSpec spec) throws IOException {
+        stateDirectory.sharing().requireSafe(spec);
         state.write(spec);
     }
 

@@ -237,6 +237,7 @@ public final class ClusterRegistry {
     ///   would not trust
     public Cluster prepare(ClusterSpec asked, String origin, Optional<Path> caDirectory)
             throws IOException {
+        stateDirectory.sharing().requireSafe(asked);
         try (var _ = stateDirectory.lock()) {
             var signer = inheritedSigner(asked.name(), origin);
             var spec = signer.isPresent() ? asked : withUnusedStore(asked);
@@ -390,6 +391,7 @@ public final class ClusterRegistry {
     /// Checks that the name is unused. Repeating an adoption is allowed, so that an interrupted one
     /// can be completed.
     public void requireAdoptable(ClusterSpec spec) throws IOException {
+        stateDirectory.sharing().requireSafe(spec);
         if (stateDirectory.cluster(spec.name()).isEmpty()
                 || spec(spec.name())
                         .filter(stored -> !stored.equals(spec) && !onlyAddsNodes(stored, spec))

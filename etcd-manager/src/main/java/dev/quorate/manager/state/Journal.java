@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /// announces takes effect.
 public record Journal(JournalStorage storage) {
     private static final String KIND = "kind";
-    private static final String USER = "user";
+    static final String USER = "user";
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);

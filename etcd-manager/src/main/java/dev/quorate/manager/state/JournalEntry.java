@@ -5,6 +5,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +36,16 @@ public record JournalEntry(
 
     public JournalEntry {
         evidence = Map.copyOf(evidence);
+    }
+
+    /// Adds a machine to the user of an opening entry that names none.
+    public JournalEntry openedOn(String machine) {
+        var changed = new HashMap<>(evidence);
+        if (type == Type.OPENED) {
+            changed.computeIfPresent(
+                    Journal.USER, (_, user) -> user.contains("@") ? user : user + "@" + machine);
+        }
+        return new JournalEntry(format, seq, epoch, at, type, intent, step, reason, changed);
     }
 
     /// Describes the step. Empty for the opening and closing entries.

@@ -5,19 +5,80 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import java.io.IOException;
+import java.util.Optional;
 
 /// The record that identifies a state store.
 ///
 /// @param managerUid identifies the store's managers to hosts
-public record ManagerIdentity(int format, String managerUid) {
+/// @param movedTo the URL to which `state migrate` has moved the state
+/// @param arrivingFrom the URL from which an unfinished `state migrate` copies the state
+public record ManagerIdentity(
+        int format, String managerUid, Optional<String> movedTo, Optional<String> arrivingFrom) {
     /// The format of the whole store that this version writes.
     public static final int FORMAT = 1;
 
     public static final String KEY = "instance.json";
 
-    /// Refuses to write to the state of a newer version, which could not read the result.
+    public static final String FILE_SCHEME = "file://";
+
+    public ManagerIdentity(int format, String managerUid) {
+        this(format, managerUid, Optional.empty(), Optional.empty());
+    }
+
+    public ManagerIdentity movedTo(String url) {
+        return new ManagerIdentity(format, managerUid, Optional.of(url), Optional.empty());
+    }
+
+    public ManagerIdentity arrivingFrom(Optional<String> url) {
+        return new ManagerIdentity(format, managerUid, Optional.empty(), url);
+    }
+
+    /// Returns whether commands may use the store.
+    public boolean current() {
+        return movedTo.isEmpty() && arrivingFrom.isEmpty();
+    }
+
+    /// @throws OperatorException if the state has left the store, or has not arrived completely
+    public void requireCurrent(StateStore store) {
+        if (movedTo.isPresent()) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.STATE_MOVED,
+                    "the state in %s was moved to %s".formatted(store.location(""), movedTo.get()),
+                    "Nothing was changed.",
+                    select(movedTo.get()));
+        }
+        if (arrivingFrom.isPresent()) {
+            var here = store.shared() ? store.location("") : FILE_SCHEME + store.location("");
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.STATE_MOVE_INCOMPLETE,
+                    "the move of the state from %s to %s has not finished"
+                            .formatted(arrivingFrom.get(), here),
+                    "Nothing was changed.",
+                    "%s\nquorate state migrate --to %s"
+                            .formatted(select(arrivingFrom.get()), quoted(here)));
+        }
+    }
+
+    /// Returns the shell command after which Quorate uses the state at a URL.
+    public static String select(String url) {
+        return url.startsWith(FILE_SCHEME)
+                ? "export QUORATE_STATE= QUORATE_HOME="
+                        + quoted(url.substring(FILE_SCHEME.length()))
+                : "export QUORATE_STATE=" + quoted(url);
+    }
+
+    private static String quoted(String word) {
+        return word.matches("[\\w./:,-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+
+    /// Refuses to write to state that was moved, or to the state of a newer version, which could
+    /// not read the result.
     public static void requireWritable(StateStore store) throws IOException {
         var identity = new StateRecord<>(store, KEY, ManagerIdentity.class).readEssential();
+        identity.filter(found -> found.movedTo().isPresent())
+                .ifPresent(moved -> moved.requireCurrent(store));
         if (identity.isPresent() && identity.get().format() > FORMAT) {
             throw new OperatorException(
                     Failure.REFUSED,

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +37,11 @@ public interface StateStore extends AutoCloseable {
 
     /// Returns whether managers on other machines can use this store.
     boolean shared();
+
+    /// Returns the client URLs of the etcd cluster that holds the store, if any.
+    default List<URI> endpoints() {
+        return List.of();
+    }
 
     /// Describes where a key is stored, for messages. The empty key is the whole store.
     String location(String key);

@@ -32,7 +32,7 @@ public final class StateDirectory {
     private static final String OTHER_STORE = "store-";
     static final String CLUSTERS = "clusters";
     private static final String DAEMONS = "daemons";
-    private static final String RETIRED = "retired";
+    static final String RETIRED = "retired";
 
     private final Path root;
     private final StateStore store;
@@ -72,6 +72,16 @@ public final class StateDirectory {
             identity = Optional.of(stored.require());
         }
         return identity.orElseThrow();
+    }
+
+    /// Returns this state unless `state migrate` has moved it or is still filling it.
+    public StateDirectory requireCurrent() {
+        identity.ifPresent(found -> found.requireCurrent(store));
+        return this;
+    }
+
+    public SharedStateCheck sharing() {
+        return new SharedStateCheck(root, store);
     }
 
     public StateStore stateStore() {
@@ -249,6 +259,14 @@ public final class StateDirectory {
     private Closeable mutex(String key) throws IOException {
         ensureCreated();
         store.requireWritable();
-        return store.mutex(key);
+        var held = store.mutex(key);
+        try {
+            // The previous holder may have moved the state.
+            ManagerIdentity.requireWritable(store);
+            return held;
+        } catch (IOException | RuntimeException refused) {
+            held.close();
+            throw refused;
+        }
     }
 }

@@ -7,6 +7,7 @@ import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.StateStore;
 
 import tools.jackson.core.JacksonException;
@@ -90,7 +91,8 @@ final class StoredJournal implements Journal.JournalStorage {
             // Some operations take no lock, so they have not been checked yet.
             store.requireWritable();
         }
-        store.append(file, JsonFormat.mapper().writeValueAsString(entry));
+        var stored = store.shared() ? entry.openedOn(Holder.thisMachine()) : entry;
+        store.append(file, JsonFormat.mapper().writeValueAsString(stored));
     }
 
     @Override

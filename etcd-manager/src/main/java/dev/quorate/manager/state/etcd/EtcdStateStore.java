@@ -17,6 +17,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -125,6 +126,13 @@ public final class EtcdStateStore implements StateStore {
     @Override
     public String location(String key) {
         return key.isEmpty() ? settings.url() : settings.url() + "/" + DATA + key;
+    }
+
+    @Override
+    public List<URI> endpoints() {
+        return settings.endpoints().stream()
+                .map(endpoint -> URI.create("etcd://" + endpoint))
+                .toList();
     }
 
     @Override

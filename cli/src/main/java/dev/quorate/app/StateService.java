@@ -1,0 +1,98 @@
+package dev.quorate.app;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.state.ManagerIdentity;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StateMigration;
+import dev.quorate.manager.state.etcd.EtcdStateSettings;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Moves Quorate's own state between files and etcd.
+public record StateService(AppContext app) {
+    private static final String FILE = ManagerIdentity.FILE_SCHEME;
+
+    /// The plan or result of `state migrate`.
+    public record Migration(
+            String from,
+            String to,
+            List<String> clusters,
+            boolean changed,
+            List<String> warnings) {}
+
+    /// @param change false to only check that the state can be moved
+    public Migration migrate(String url, boolean change, Caller caller) throws IOException {
+        var configured = app.variables().getOrDefault(EtcdStateSettings.URL, "");
+        var from = configured.isEmpty() ? FILE + app.stateRoot() : etcdUrl(configured);
+        var to = target(url, from);
+        var connections = new ArrayList<SharedStates>();
+        // Each connection starts without local copies, so that its files come from etcd.
+        var scratch =
+                Files.createTempDirectory(
+                        StateDirectory.open(app.stateRoot()).scratch(), "migration");
+        try {
+            var source = open(from, scratch.resolve("source"), connections);
+            var migration =
+                    new StateMigration(
+                            source, from, open(to, scratch.resolve("target"), connections), to);
+            var warnings = migration.check();
+            if (change) {
+                migration.run(
+                        () -> open(to, scratch.resolve("check"), connections).stateStore(),
+                        caller.user());
+            }
+            return new Migration(from, to, source.clusters(), change, warnings);
+        } finally {
+            connections.forEach(SharedStates::close);
+            DurableFiles.deleteTree(scratch);
+        }
+    }
+
+    private String target(String url, String from) {
+        if (!url.matches("etcd(\\+http)?://.*|file:///.+")) {
+            throw invalid("--to is not an etcd:// URL or a file:// URL with an absolute path");
+        }
+        var to =
+                url.startsWith(FILE)
+                        ? FILE + Path.of(url.substring(FILE.length())).normalize()
+                        : etcdUrl(url);
+        if (to.startsWith(FILE) && from.startsWith(FILE)) {
+            throw invalid("cannot migrate from files to files: QUORATE_STATE is not set");
+        }
+        if (to.equals(from)) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.STATE_SETTING_INVALID,
+                    "QUORATE_STATE already names " + to,
+                    "Nothing was changed.",
+                    "unset QUORATE_STATE  # to move the state from %s".formatted(app.stateRoot()));
+        }
+        return to;
+    }
+
+    private String etcdUrl(String url) {
+        return EtcdStateSettings.parse(url, app.variables()).url();
+    }
+
+    private static OperatorException invalid(String problem) {
+        return EtcdStateSettings.invalid(
+                problem,
+                "use --to etcd://HOST:PORT/PREFIX, or set QUORATE_STATE and use --to file:///DIR");
+    }
+
+    private StateDirectory open(String url, Path copies, List<SharedStates> connections)
+            throws IOException {
+        if (url.startsWith(FILE)) {
+            return StateDirectory.open(Path.of(url.substring(FILE.length())));
+        }
+        connections.add(new SharedStates());
+        return connections.getLast().open(url, app.variables(), copies);
+    }
+}

@@ -1,0 +1,101 @@
+package dev.quorate.manager.state.directory;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.StateStore;
+
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/// Refuses specs that are unsafe if managers on several machines share the state. Any spec is safe
+/// in a store that is not shared.
+///
+/// @param root the state directory of this machine
+public record SharedStateCheck(Path root, StateStore store) {
+    /// @throws OperatorException [Failure#REFUSED] if the spec is unsafe
+    public void requireSafe(ClusterSpec spec) {
+        if (!store.shared()) {
+            return;
+        }
+        for (var host : spec.accessibleHosts()) {
+            if (spec.external().isEmpty() && servesState(host)) {
+                throw unsafe(
+                        spec,
+                        "host %s serves that state, so the cluster could not be repaired when it is down"
+                                .formatted(host.name()),
+                        "manage this cluster from its own QUORATE_HOME, without QUORATE_STATE");
+            }
+            if (host.local()) {
+                throw unsafe(
+                        spec,
+                        "host %s is local, and managers on other machines cannot reach it"
+                                .formatted(host.name()),
+                        "use hosts that every manager reaches over SSH, or manage this cluster from"
+                                + " its own QUORATE_HOME, without QUORATE_STATE");
+            }
+        }
+        if (spec.backup().store().isEmpty()
+                || directory(spec).filter(path -> path.startsWith(root)).isPresent()) {
+            throw unsafe(
+                    spec,
+                    "its backup store is inside the state directory %s, which managers on other machines cannot read"
+                            .formatted(root),
+                    "choose a store that every manager can reach, such as s3://BUCKET/PREFIX, with"
+                            + " --store or backup.store");
+        }
+    }
+
+    /// Returns a warning if the spec is safe only under a condition that cannot be checked here.
+    public Optional<String> warning(ClusterSpec spec) {
+        return directory(spec)
+                .filter(_ -> store.shared())
+                .map(path ->
+                        "the backups of cluster \"%s\" are in %s; every manager must mount the same file system there"
+                                .formatted(spec.name(), path));
+    }
+
+    private static Optional<Path> directory(ClusterSpec spec) {
+        return spec.backup().store().orElse(null) instanceof StoreAddress.Directory(var path)
+                ? Optional.of(path)
+                : Optional.empty();
+    }
+
+    private boolean servesState(HostSpec host) {
+        var member = URI.create(host.clientUrl());
+        return store.endpoints().stream()
+                .filter(endpoint -> endpoint.getPort() == member.getPort())
+                .anyMatch(endpoint -> !Collections.disjoint(names(endpoint), names(member)));
+    }
+
+    private static Set<String> names(URI url) {
+        var names = new HashSet<>(Set.of(url.getHost()));
+        try {
+            for (var address : InetAddress.getAllByName(url.getHost())) {
+                names.add(address.getHostAddress());
+            }
+            return names;
+        } catch (UnknownHostException _) {
+            return names;
+        }
+    }
+
+    private OperatorException unsafe(ClusterSpec spec, String reason, String remedy) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.STATE_SHARING_UNSAFE,
+                "cannot store cluster \"%s\" in the shared state at %s: %s"
+                        .formatted(spec.name(), store.location(""), reason),
+                "Nothing was changed.",
+                remedy);
+    }
+}

@@ -1,0 +1,340 @@
+package dev.quorate.tests.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.AppContext;
+import dev.quorate.certs.CaRotation;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.Ports;
+import dev.quorate.tests.fixture.StateEtcd;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/// Tests commands on machines that share only the state in etcd, and `state migrate`.
+class SharedStateCommandsIT {
+    @TempDir private static Path servers;
+    private static StateEtcd state;
+    private static ExternalEtcd etcd;
+
+    @TempDir private Path directory;
+
+    @BeforeAll
+    static void startServers() throws Exception {
+        state = StateEtcd.start(servers.resolve("state"));
+        etcd =
+                ExternalEtcd.start(
+                                "3.6.16", servers.resolve("prod"), 1, ExternalEtcd.Transport.PLAIN)
+                        .enableAuth();
+        etcd.etcdctl("put", "key", "value");
+    }
+
+    @AfterAll
+    static void stopServers() {
+        etcd.close();
+        state.close();
+    }
+
+    private InProcessCli machine(String name, Map<String, String> variables) {
+        var all = new HashMap<>(variables);
+        if (name.equals("a")) {
+            all.put("ETCDCTL_USER", "root:" + ExternalEtcd.PASSWORD);
+        }
+        return new InProcessCli(directory.resolve(name), InstantSource.system(), all);
+    }
+
+    private String store() throws IOException {
+        return "file://" + Files.createDirectories(directory.resolve("backups"));
+    }
+
+    private String endpoints() {
+        return "--endpoints=" + etcd.urls().getFirst();
+    }
+
+    private String shell(String script) throws Exception {
+        var process =
+                new ProcessBuilder("bash", "-eo", "pipefail", "-c", script)
+                        .directory(directory.toFile())
+                        .redirectErrorStream(true)
+                        .start();
+        var out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(out).isZero();
+        return out.strip();
+    }
+
+    @Test
+    void backsUpAClusterThatAnotherMachineAdopted() throws Exception {
+        var a = machine("a", state.variables("shared"));
+        var b = machine("b", state.variables("shared"));
+        var recipient = shell("age-keygen -y " + state.identity());
+        var adopted =
+                a.succeed(
+                        "cluster",
+                        "adopt",
+                        "prod",
+                        endpoints(),
+                        "--store",
+                        store(),
+                        "--recipient",
+                        recipient,
+                        "--yes");
+        assertThat(adopted.err()).contains("every manager must mount");
+        var spec = Files.readString(a.home().resolve("clusters/prod/cluster.yaml"));
+        var changed =
+                Files.writeString(
+                        directory.resolve("prod.yaml"),
+                        spec.replace(
+                                "  backup:\n",
+                                "  backup:\n    escrow: {recipients: [%s]}\n"
+                                        .formatted(
+                                                shell(
+                                                        "age-keygen -o recovery 2>/dev/null;"
+                                                                + " age-keygen -y recovery"))));
+        a.succeed("cluster", "apply", "-c", "prod", "-f", changed.toString(), "--yes");
+        Files.move(a.home(), directory.resolve("lost"));
+
+        etcd.etcdctl("put", "key", "changed");
+        b.succeed("backup", "now", "-c", "prod");
+
+        assertThat(shell("age -d -i recovery backups/prod/escrow.age | tar t").lines())
+                .contains(
+                        "manager.json",
+                        "cluster.yaml",
+                        "record.json",
+                        "pki/signer/key.pem",
+                        "records/lineage.json")
+                .doesNotContain("password");
+        assertThat(
+                        a.succeed("backup", "list", "-c", "prod")
+                                .out()
+                                .lines()
+                                .filter(line -> line.contains("hashkv")))
+                .hasSize(2);
+        a.succeed("backup", "verify", "-c", "prod", "--identity", state.identity().toString());
+        assertThat(state.etcd().etcdctl("get", "--prefix", "/shared/", "-w", "fields"))
+                .contains("clusters/prod/password")
+                .doesNotContain(ExternalEtcd.PASSWORD, "PRIVATE KEY");
+
+        assertThat(b.succeed("cluster", "history", "prod").out())
+                .contains("@" + Holder.thisMachine());
+        var cutOff = new HashMap<>(state.credentials());
+        cutOff.put("QUORATE_STATE", "etcd://127.0.0.1:%d/shared".formatted(Ports.free()));
+        var signer = adopted.out().replaceFirst("(?s).*--trust (\\S+).*", "$1").replace("'", "");
+        var file = directory.resolve("prod.db");
+        machine("b", cutOff)
+                .succeed(
+                        "restore",
+                        "run",
+                        "-c",
+                        "prod",
+                        "--latest",
+                        "--to-file",
+                        file.toString(),
+                        "--store",
+                        store(),
+                        "--trust",
+                        signer,
+                        "--identity",
+                        state.identity().toString(),
+                        "--yes");
+        assertThat(file).isNotEmptyFile();
+
+        b.succeed("cluster", "forget", "prod", "--yes");
+        a.succeed("backup", "list", "-c", "prod");
+        assertThat(a.home().resolve("clusters/prod/password")).doesNotExist();
+    }
+
+    @Test
+    void refusesClustersThatOtherMachinesCannotManage() throws Exception {
+        var a = machine("a", state.variables("refusals"));
+
+        assertThat(a.run("cluster", "create", "dev", "--local", "1", "--yes").expect(6).err())
+                .contains("is local");
+        assertThat(a.run("cluster", "adopt", "prod", endpoints(), "--yes").expect(6).err())
+                .contains("inside the state directory");
+        var spec =
+                Files.writeString(
+                        directory.resolve("state.yaml"),
+                        spec("localhost", state.member().endpoint().port()));
+        assertThat(
+                        a.run("cluster", "create", "managed", "-f", spec.toString(), "--yes")
+                                .expect(6)
+                                .err())
+                .contains("serves that state");
+        assertThat(state.etcd().etcdctl("get", "--prefix", "/refusals/data/clusters")).isEmpty();
+
+        var files = machine("a", state.credentials());
+        files.succeed("cluster", "adopt", "prod", endpoints(), "--yes");
+        assertThat(
+                        files.run("state", "migrate", "--to", state.url("refusals"), "--yes")
+                                .expect(6)
+                                .err())
+                .contains("inside the state directory");
+        files.succeed("backup", "list", "-c", "prod");
+    }
+
+    @Test
+    void sharesTheCertificatesOfAMigratedCluster() throws Exception {
+        var files = machine("a", state.credentials());
+        var spec =
+                new SpecReader(directory.resolve("unused"))
+                        .readStored("", spec("127.0.0.1", Ports.free()))
+                        .orThrow();
+        var registry =
+                new ClusterRegistry(
+                        StateDirectory.open(files.home()),
+                        InstantSource.system(),
+                        new SecureRandom());
+        X509Certificate ca;
+        try (var cluster = registry.prepare(spec, "", Optional.empty())) {
+            ca = cluster.pki().clientCaCertificate();
+        }
+        files.succeed("state", "migrate", "--to", state.url("pki"), "--yes");
+        var a = context("a");
+        var b = context("b");
+
+        try (var first = a.open("managed");
+                var second = b.open("managed")) {
+            assertThat(second.pki().clientCa().certificate()).isEqualTo(ca);
+            var day = Duration.ofDays(1);
+            var issued = first.pki().issueClient("app", day, Instant.now()).read().certificate();
+            assertThat(second.pki().client("app").read().certificate()).isEqualTo(issued);
+
+            var trusted = first.credentials().caFile().orElseThrow();
+            second.pki()
+                    .rotation()
+                    .enter(
+                            CaRotation.Phase.STARTING,
+                            "managed",
+                            new ClusterPki.Validity(day, day),
+                            Instant.now());
+            var _ = first.spec();
+            assertThat(Files.readString(trusted).lines())
+                    .filteredOn(line -> line.contains("BEGIN"))
+                    .hasSize(2);
+        } finally {
+            a.close();
+            b.close();
+        }
+    }
+
+    private AppContext context(String machine) {
+        var variables = new HashMap<>(state.variables("pki"));
+        variables.put("QUORATE_HOME", directory.resolve(machine).toString());
+        return new AppContext(variables, InstantSource.system());
+    }
+
+    private String spec(String address, int clientPort) throws IOException {
+        return """
+        apiVersion: quorate.dev/v1
+        kind: EtcdCluster
+        metadata: {name: managed}
+        spec:
+          version: 3.6.16
+          members: 1
+          hosts:
+            - {name: h1, address: %s, clientPort: %d}
+          backup: {store: "%s"}
+        """
+                .formatted(address, clientPort, store());
+    }
+
+    @Test
+    void migratesToEtcdAndBack() throws Exception {
+        var url = state.url("moved");
+        var files = machine("a", state.credentials());
+        var shared = machine("b", state.variables("moved"));
+        files.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
+        var locks = StateDirectory.open(files.home()).clusterDirectory("prod").locks();
+        try (var lock = locks.take(Role.OPERATION, "cluster apply", "alice")) {
+            lock.raiseAbove(100);
+            assertThat(files.run("state", "migrate", "--to", url, "--yes").err())
+                    .contains("cluster apply by alice");
+        }
+        shared.run("backup", "list", "-c", "prod").expect(5);
+
+        files.succeed("state", "migrate", "--to", url, "--yes");
+
+        assertThat(files.run("backup", "list", "-c", "prod").expect(6).err())
+                .contains("export QUORATE_STATE=" + url);
+        assertThat(
+                        Long.parseLong(
+                                state.etcd()
+                                        .etcdctl(
+                                                "get",
+                                                "/moved/epochs/clusters/prod/records/operation",
+                                                "--print-value-only")
+                                        .strip()))
+                .isGreaterThan(101);
+        // An interruption before the last write leaves the target marked as incomplete.
+        var identity =
+                state.etcd().etcdctl("get", "/moved/data/instance.json", "--print-value-only");
+        state.etcd()
+                .etcdctl(
+                        "put",
+                        "/moved/data/instance.json",
+                        identity.replace(
+                                "{", "{\"arrivingFrom\": \"file://%s\",".formatted(files.home())));
+        assertThat(shared.run("cluster", "list").expect(6).err())
+                .contains("quorate state migrate --to " + url);
+        files.succeed("state", "migrate", "--to", url, "--yes");
+        etcd.etcdctl("put", "key", "moved");
+        shared.succeed("backup", "now", "-c", "prod");
+        shared.succeed(
+                "cluster",
+                "adopt",
+                "second",
+                endpoints(),
+                "--user=root",
+                "--password-file=" + etcd.passwordFile(),
+                "--store",
+                store(),
+                "--yes");
+
+        var other = machine("c", state.credentials());
+        other.succeed(
+                "cluster",
+                "adopt",
+                "third",
+                endpoints(),
+                "--user=root",
+                "--password-file=" + etcd.passwordFile(),
+                "--store",
+                store(),
+                "--yes");
+        assertThat(other.run("state", "migrate", "--to", url, "--yes").expect(6).err())
+                .contains("already has other state");
+
+        machine("a", state.variables("moved"))
+                .succeed("state", "migrate", "--to", "file://" + files.home(), "--yes");
+
+        assertThat(shared.run("cluster", "list").expect(6).err())
+                .contains("QUORATE_HOME=" + files.home());
+        files.succeed("backup", "now", "-c", "prod");
+        files.succeed("backup", "now", "-c", "second");
+        files.succeed("state", "migrate", "--to", url, "--yes");
+        shared.succeed("backup", "verify", "-c", "prod");
+    }
+}
