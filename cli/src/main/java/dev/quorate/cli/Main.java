@@ -67,6 +67,7 @@ public final class Main {
     public static void useSimpleLogger() {
         System.setProperty("slf4j.internal.verbosity", "WARN");
         System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.PROXY_PARSER, "off");
+        System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.ETCD_RETRIES, "off");
         System.setProperty("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
     }
 

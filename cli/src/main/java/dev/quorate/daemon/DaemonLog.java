@@ -13,6 +13,9 @@ public final class DaemonLog {
     /// The AWS SDK's logger that quotes a proxy variable, with its password, if it cannot parse it.
     public static final String PROXY_PARSER = "software.amazon.awssdk.utils.internal.proxy";
 
+    /// The logger of jetcd's retries. Quorate reports the failed call itself.
+    public static final String ETCD_RETRIES = "io.etcd.jetcd.impl";
+
     private DaemonLog() {}
 
     /// Configures logging. Call it before any logger is created; a backend that is already active
@@ -37,6 +40,7 @@ public final class DaemonLog {
         root.setLevel(Level.WARN);
         root.addAppender(appender);
         context.getLogger(PROXY_PARSER).setLevel(Level.OFF);
+        context.getLogger(ETCD_RETRIES).setLevel(Level.OFF);
         context.getLogger("dev.quorate").setLevel(Level.INFO);
     }
 }
