@@ -121,7 +121,7 @@ public final class AdoptedCluster {
     /// live cluster.
     ///
     /// @return the key's revision
-    long assertArchivesWrites() throws IOException, InterruptedException {
+    public long assertArchivesWrites() throws IOException, InterruptedException {
         var key = "/k/" + UUID.randomUUID();
         long revision = put(key, "value");
         await(
@@ -141,7 +141,7 @@ public final class AdoptedCluster {
     }
 
     /// Returns all keys at a restore target, or none if it cannot be restored.
-    Map<String, String> restored(String... target) throws IOException {
+    public Map<String, String> restored(String... target) throws IOException {
         var file = directory.resolve(UUID.randomUUID() + ".jsonl");
         var arguments =
                 new ArrayList<>(

@@ -49,7 +49,10 @@ public final class DaemonLock implements AutoCloseable {
     public void check() throws IOException {
         if (!directory.stateStore().shared()) {
             lock.check();
-        } else if (!holds(directory.daemonLocks(), lock)) {
+        } else if (holds(directory.daemonLocks(), lock)) {
+            // Repeated, because another daemon may have pruned the entry while this one started.
+            directory.registerDaemon();
+        } else {
             throw LockManager.lockLost();
         }
     }

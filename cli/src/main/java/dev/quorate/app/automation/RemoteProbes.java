@@ -19,7 +19,7 @@ public final class RemoteProbes {
     /// The age after which a result is too old to act on or to show without probing again.
     public static final Duration FRESH = Duration.ofSeconds(5);
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final StateDirectory directory;
     private final InstantSource clock;

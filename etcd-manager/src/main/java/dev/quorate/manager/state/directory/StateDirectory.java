@@ -103,8 +103,7 @@ public final class StateDirectory {
         return former.isPresent() ? former.get().managerUid() : managerUid();
     }
 
-    /// Returns the locks that allow only one daemon per state directory. In a shared store, they
-    /// also register that daemon.
+    /// Returns the locks that allow only one daemon per state directory. Each machine has its own.
     public LockManager daemonLocks() throws IOException {
         ensureCreated();
         return store.locks(store.shared() ? DAEMONS + "/" + daemonId() : "daemon", () -> 0);
@@ -113,6 +112,14 @@ public final class StateDirectory {
     private String daemonId() {
         var place = Holder.thisMachine() + ":" + root.toAbsolutePath().normalize();
         return UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8)).toString();
+    }
+
+    /// Lists this machine's daemon in a shared store, unless it is listed.
+    public void registerDaemon() throws IOException {
+        var key = DAEMONS + "/" + daemonId();
+        if (!store.exists(key)) {
+            store.write(key, new byte[0], StateStore.Durability.DEFERRED);
+        }
     }
 
     /// Returns the active daemons of all machines.
@@ -131,8 +138,7 @@ public final class StateDirectory {
         return store.locks(DAEMONS + "/" + id, () -> 0).holder(Role.LEADER);
     }
 
-    /// Deletes the registrations of daemons that have exited. A daemon that starts at the same time
-    /// may lose its lock, and registers again.
+    /// Deletes the registrations of daemons that have exited.
     public void pruneDaemons() throws IOException {
         for (var id : store.list(DAEMONS)) {
             if (registered(id).isEmpty()) {
