@@ -95,7 +95,7 @@ final class HelpLayout {
                                     new Group(
                                             "Backup and restore",
                                             "backup restore snapshot kube dr"),
-                                    new Group("Operations", "daemon ui ops doctor etcd"),
+                                    new Group("Operations", "daemon state ui ops doctor etcd"),
                                     new Group("Help and setup", "demo completion version")),
                     "quorate cluster",
                             List.of(

@@ -137,6 +137,7 @@ class SharedStateCommandsIT {
                 .contains("clusters/prod/password")
                 .doesNotContain(ExternalEtcd.PASSWORD, "PRIVATE KEY");
 
+        b.succeed("dr", "drill", "-c", "prod", "--identity", state.identity().toString());
         assertThat(b.succeed("cluster", "history", "prod").out())
                 .contains("@" + Holder.thisMachine());
         var cutOff = new HashMap<>(state.credentials());
