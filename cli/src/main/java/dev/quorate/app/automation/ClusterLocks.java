@@ -76,6 +76,7 @@ public final class ClusterLocks {
     /// Computes this daemon's share, and asks for a cluster if another daemon has too many.
     public void count(List<String> names) throws IOException {
         freeSince.keySet().retainAll(names);
+        var claimWasOpen = claiming.get();
         var others = new HashMap<String, List<StoredClusterState>>();
         for (var name : names) {
             var state = directory.clusterDirectory(name);
@@ -92,7 +93,10 @@ public final class ClusterLocks {
         var most = others.values().stream().max(Comparator.comparingInt(List::size));
         // A cluster that has just become free may be the one that this daemon asked for.
         var settled = freeSince.values().stream().allMatch(ClusterLocks::delayHasPassed);
-        if (settled && available() && most.orElse(List.of()).size() > owned.size() + 1) {
+        if (settled
+                && !claimWasOpen
+                && available()
+                && most.orElse(List.of()).size() > owned.size() + 1) {
             claimOne(most.orElseThrow());
         }
     }
@@ -153,7 +157,9 @@ public final class ClusterLocks {
         long free = since == null ? System.nanoTime() : since;
         freeSince.put(name, free);
         var due = (owned.size() < share && !released.contains(name)) || delayHasPassed(free);
-        if (reachable(state, RemoteProbes.FRESH).orElse(false) && due && available()) {
+        // A claim that is still waiting would make the new holder yield at once.
+        var claimed = state.locks().claimant(Role.LEADER).isPresent();
+        if (reachable(state, RemoteProbes.FRESH).orElse(false) && due && !claimed && available()) {
             return take(state, record.uid());
         }
         return Assignment.NO_DAEMON;
