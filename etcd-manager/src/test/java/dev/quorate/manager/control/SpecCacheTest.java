@@ -1,8 +1,8 @@
 package dev.quorate.manager.control;
 
-import dev.quorate.manager.state.directory.StoredClusterState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -11,9 +11,12 @@ import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -34,7 +37,9 @@ class SpecCacheTest {
         file = directory.resolve("cluster.yaml");
         write("dev", 1);
         known =
-                new SpecCache(new StoredClusterState(directory), () -> {
+                new SpecCache(
+                        new StoredClusterState(directory),
+                        () -> {
                             readings++;
                             return new SpecReader(directory.resolve("store"))
                                     .readStored(file)
