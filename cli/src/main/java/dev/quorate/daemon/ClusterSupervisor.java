@@ -337,7 +337,10 @@ final class ClusterSupervisor implements AutoCloseable {
                                 "certificates",
                                 name,
                                 RENEWAL_INTERVAL,
-                                () -> automation.renewCertificates(state)),
+                                () -> {
+                                    automation.renewCertificates(state);
+                                    automation.pruneJournal(state);
+                                }),
                         Worker.periodic(
                                 "conditions",
                                 name,

@@ -123,7 +123,7 @@ class KubeRestoreIT {
         var rerun = restore("-n", "shop", "--yes").expect(0);
         assertThat(rerun.out()).contains("Created 1 object; 8 already existed");
         assertThat(rerun.toString()).doesNotContain(PASSWORD);
-        assertThat(quorate.succeed("cluster", "history", "prod").out())
+        assertThat(quorate.succeed("cluster", "history", "prod", "-o", "wide").out())
                 .contains("kube restore -c prod --namespace shop");
 
         awaitGarbageCollector("shop");

@@ -198,7 +198,8 @@ class OwnerChangesIT {
             prod.assertArchivesWrites();
             assertThat(prod.restored("--to-revision", first + "@" + last)).isEqualTo(data);
             assertThat(prod.status().out()).contains(NEW_LINEAGE);
-            assertThat(quorate.succeed("cluster", "history", "prod").out()).contains(NEW_LINEAGE);
+            assertThat(quorate.succeed("cluster", "history", "prod", "-o", "wide").out())
+                    .contains(NEW_LINEAGE);
             assertThat(daemon.errors()).contains(NEW_LINEAGE);
             var plan =
                     quorate.succeed(

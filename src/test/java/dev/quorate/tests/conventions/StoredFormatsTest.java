@@ -52,6 +52,8 @@ class StoredFormatsTest {
                     "manager.state.ClusterEvent",
                     "manager.state.ClusterRecord",
                     "manager.state.JournalEntry",
+                    "manager.state.JournalCheckpoint",
+                    "manager.control.JournalSummary$Saved",
                     "manager.state.LockManager$Holder",
                     "manager.state.LockManager$Role",
                     "manager.state.ReconcileStatus",

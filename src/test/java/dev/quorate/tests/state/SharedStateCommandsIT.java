@@ -138,7 +138,7 @@ class SharedStateCommandsIT {
                 .doesNotContain(ExternalEtcd.PASSWORD, "PRIVATE KEY");
 
         b.succeed("dr", "drill", "-c", "prod", "--identity", state.identity().toString());
-        assertThat(b.succeed("cluster", "history", "prod").out())
+        assertThat(b.succeed("cluster", "history", "prod", "-o", "wide").out())
                 .contains("@" + Holder.thisMachine());
         var cutOff = new HashMap<>(state.credentials());
         cutOff.put("QUORATE_STATE", "etcd://127.0.0.1:%d/shared".formatted(Ports.free()));

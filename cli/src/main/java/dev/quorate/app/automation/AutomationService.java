@@ -183,6 +183,21 @@ public record AutomationService(
         }
     }
 
+    /// Bounds the journal in a shared state, whose database holds all clusters. Files keep every
+    /// operation. Failures are logged.
+    public void pruneJournal(StoredClusterState state) {
+        try {
+            if (state.store().shared() && stateAvailable()) {
+                JournalPruner.prune(state, clock.instant());
+            }
+        } catch (OperatorException | IOException e) {
+            var busy = e instanceof OperatorException refused && refused.failure() == Failure.BUSY;
+            (busy ? LOG.atDebug() : LOG.atWarn())
+                    .addKeyValue("cluster", state.name())
+                    .log("cannot prune the journal: {}", e.getMessage());
+        }
+    }
+
     /// Checks that the backup store is readable and that the repository belongs to this cluster.
     public StoreProbeResult probeStore(StoredClusterState state) {
         try (var cluster = open(state);

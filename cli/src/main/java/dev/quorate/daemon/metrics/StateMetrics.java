@@ -7,15 +7,16 @@ import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.daemon.metrics.MetricFamily.Point;
 import dev.quorate.daemon.metrics.MetricFamily.Type;
-import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.JournalCheckpoint;
+import dev.quorate.manager.state.JournalCheckpoint.Total;
 
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Defines the metrics for operations, certificates, snapshots and the archiver.
@@ -198,49 +199,28 @@ final class StateMetrics {
     }
 
     private static Stream<Point> operations(ClusterSample sample) {
-        var counts = new TreeMap<String, Long>();
-        for (var operation : sample.operations()) {
-            if (operation.closed()) {
-                counts.merge(operation.kind() + " " + result(operation), 1L, Long::sum);
-            }
-        }
-        return counts.entrySet().stream()
-                .map(entry -> {
-                    var parts = entry.getKey().split(" ", 2);
-                    return point(entry.getValue(), sample.cluster(), parts[0], parts[1]);
-                });
-    }
-
-    /// Classifies the closing reason, which starts with a keyword unless the operation succeeded.
-    private static String result(Operation operation) {
-        var word = operation.result().split(":", 2)[0];
-        return switch (word) {
-            case "refused", "waiting", "failed", "interrupted" -> word;
-            case "superseded by" -> "superseded";
-            default -> "done";
-        };
+        return JournalCheckpoint.totals(sample.operations()).stream()
+                .map(total ->
+                        point(
+                                (double) total.count(),
+                                sample.cluster(),
+                                total.kind(),
+                                total.result()));
     }
 
     private static Stream<Point> durations(ClusterSample sample) {
-        var byKind = new TreeMap<String, MetricFamily.Sum>();
-        for (var operation : sample.operations()) {
-            if (operation.closed()) {
-                var took =
-                        Duration.between(operation.openedAt(), operation.entries().getLast().at());
-                byKind.merge(
-                        operation.kind(),
+        var byKind =
+                JournalCheckpoint.totals(sample.operations()).stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        Total::kind, TreeMap::new, Collectors.toList()));
+        return byKind.entrySet().stream()
+                .map(kind ->
                         new MetricFamily.Sum(
-                                List.of(sample.cluster(), operation.kind()),
-                                1,
-                                Math.max(0, took.toMillis()) / MILLISECONDS),
-                        (one, other) ->
-                                new MetricFamily.Sum(
-                                        one.labels(),
-                                        one.count() + other.count(),
-                                        one.sum() + other.sum()));
-            }
-        }
-        return byKind.values().stream().map(Point.class::cast);
+                                List.of(sample.cluster(), kind.getKey()),
+                                kind.getValue().stream().mapToLong(Total::count).sum(),
+                                kind.getValue().stream().mapToLong(Total::millis).sum()
+                                        / MILLISECONDS));
     }
 
     private static Stream<Point> certificates(ClusterSample sample) {

@@ -19,11 +19,22 @@ public final class RolloutHistory {
     private final Map<String, EtcdVersion> versions = new HashMap<>();
     private Optional<RolloutTurn> turn = Optional.empty();
 
+    /// The stored form.
+    public record Saved(Map<String, EtcdVersion> versions, Optional<RolloutTurn> turn) {}
+
+    public Saved save() {
+        return new Saved(Map.copyOf(versions), turn);
+    }
+
+    public static RolloutHistory of(Saved saved) {
+        var history = new RolloutHistory();
+        history.versions.putAll(saved.versions);
+        history.turn = saved.turn;
+        return history;
+    }
+
     public RolloutHistory copy() {
-        var copy = new RolloutHistory();
-        copy.versions.putAll(versions);
-        copy.turn = turn;
-        return copy;
+        return of(save());
     }
 
     /// @param entries the entries of one operation, in order

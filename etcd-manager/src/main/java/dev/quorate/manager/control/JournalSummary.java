@@ -2,6 +2,7 @@ package dev.quorate.manager.control;
 
 import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.RolloutHistory;
+import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.plan.model.ClusterHistory.Join;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberCondition;
@@ -12,6 +13,7 @@ import dev.quorate.manager.plan.model.RemediationState;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.JournalCheckpoint;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.JournalEntry.Type;
 
@@ -24,7 +26,7 @@ import java.util.Optional;
 
 /// Summarizes a journal for the planner. The journal is read often and changes rarely, so the
 /// summary is cached and extended as an operation writes entries.
-final class JournalSummary {
+public final class JournalSummary {
     private static final int NUMBER_DIGITS_MAX = 9;
 
     private final List<JoinRequest> joins;
@@ -48,7 +50,7 @@ final class JournalSummary {
     /// clock was set back.
     ///
     /// @param operations all operations of the cluster
-    static JournalSummary of(List<Operation> operations) {
+    public static JournalSummary of(List<Operation> operations) {
         var summary =
                 new JournalSummary(
                         new ArrayList<>(), new ArrayList<>(), new RemediationHistory(), 0);
@@ -59,6 +61,7 @@ final class JournalSummary {
                                         operation -> operation.entries().getFirst().epoch()))
                         .toList();
         for (var operation : begun) {
+            summary = JournalCheckpoint.in(operation).map(JournalSummary::of).orElse(summary);
             var entries = withoutLateEntries(operation.entries());
             entries.forEach(summary::add);
             if (operation.planned()) {
@@ -69,6 +72,35 @@ final class JournalSummary {
         }
         return summary;
     }
+
+    private static JournalSummary of(JournalCheckpoint checkpoint) {
+        var saved = JsonFormat.mapper().readValue(checkpoint.summary(), Saved.class);
+        var summary =
+                new JournalSummary(
+                        new ArrayList<>(saved.joins()),
+                        new ArrayList<>(),
+                        RemediationHistory.of(saved.remediation()),
+                        saved.namesUsed());
+        summary.rollouts = RolloutHistory.of(saved.rollouts());
+        return summary;
+    }
+
+    /// Returns the summary for a [JournalCheckpoint]. No planned operation may be unfinished.
+    public String toJson() {
+        return JsonFormat.mapper()
+                .writeValueAsString(
+                        new Saved(
+                                RemediationHistory.latest(joins),
+                                namesUsed(),
+                                remediation.save(),
+                                rollouts.save()));
+    }
+
+    private record Saved(
+            List<JoinRequest> joins,
+            int namesUsed,
+            RemediationHistory.Saved remediation,
+            RolloutHistory.Saved rollouts) {}
 
     /// Drops late entries from a process that was suspended and lost the lock. They would otherwise
     /// undo what the next lock holder has done.

@@ -20,8 +20,10 @@ import dev.quorate.manager.state.JournalEntry;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,13 +35,16 @@ import java.util.Set;
 /// A step counts from its intent entry, unless it is known to have had no effect. A member's
 /// restarts count until an operator starts it or it is replaced.
 final class RemediationHistory {
+    /// More than any rate limit counts, and more than the members that a cluster can have.
+    private static final int SAVED_MAX = 50;
+
     private final Map<String, List<Instant>> restarts = new HashMap<>();
     private final Set<String> stopped = new HashSet<>();
     private final Set<MemberId> voters = new HashSet<>();
     private final List<Instant> replacements = new ArrayList<>();
     private final List<Instant> additions = new ArrayList<>();
-    private final Set<MemberId> learners = new HashSet<>();
-    private final Set<MemberId> removed = new HashSet<>();
+    private final Set<MemberId> learners = new LinkedHashSet<>();
+    private final Set<MemberId> removed = new LinkedHashSet<>();
     private boolean lastRemovedVoter;
     private Optional<Integer> applied = Optional.empty();
 
@@ -55,6 +60,48 @@ final class RemediationHistory {
         copy.lastRemovedVoter = lastRemovedVoter;
         copy.applied = applied;
         return copy;
+    }
+
+    /// The stored form, in which each list has only its latest elements.
+    record Saved(
+            Map<String, List<Instant>> restarts,
+            Set<String> stopped,
+            Set<MemberId> voters,
+            List<Instant> replacements,
+            List<Instant> additions,
+            List<MemberId> learners,
+            List<MemberId> removed,
+            Optional<Integer> applied) {}
+
+    Saved save() {
+        var recent = new HashMap<>(restarts);
+        recent.replaceAll((_, times) -> latest(times));
+        return new Saved(
+                recent,
+                stopped,
+                voters,
+                latest(replacements),
+                latest(additions),
+                latest(learners),
+                latest(removed),
+                applied);
+    }
+
+    static RemediationHistory of(Saved saved) {
+        var history = new RemediationHistory();
+        saved.restarts.forEach((host, times) -> history.restarts.put(host, new ArrayList<>(times)));
+        history.stopped.addAll(saved.stopped);
+        history.voters.addAll(saved.voters);
+        history.replacements.addAll(saved.replacements);
+        history.additions.addAll(saved.additions);
+        history.learners.addAll(saved.learners);
+        history.removed.addAll(saved.removed);
+        history.applied = saved.applied;
+        return history;
+    }
+
+    static <T> List<T> latest(Collection<T> all) {
+        return all.stream().skip(Math.max(0, all.size() - SAVED_MAX)).toList();
     }
 
     /// @param entries the entries of one operation, in order

@@ -22,7 +22,8 @@ import java.util.stream.Collectors;
 /// The write-ahead journal of a cluster's operations. Each entry is durable before the step that it
 /// announces takes effect.
 public record Journal(JournalStorage storage) {
-    private static final String KIND = "kind";
+    static final String KIND = "kind";
+    static final String COMMAND = "command";
     static final String USER = "user";
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT)
@@ -111,7 +112,7 @@ public record Journal(JournalStorage storage) {
 
         /// Returns the command line that started the operation.
         public String command() {
-            return entries.getFirst().evidence().getOrDefault("command", kind());
+            return entries.getFirst().evidence().getOrDefault(COMMAND, kind());
         }
 
         public String user() {
@@ -161,7 +162,7 @@ public record Journal(JournalStorage storage) {
             long epoch,
             Instant now)
             throws IOException {
-        var evidence = new HashMap<>(Map.of(USER, user, "command", command));
+        var evidence = new HashMap<>(Map.of(USER, user, COMMAND, command));
         members.ifPresent(wanted -> evidence.put(JournalEntry.MEMBERS, wanted.toString()));
         var writer = new Writer(id, 0, epoch, Map.of());
         writer.append(
@@ -176,13 +177,13 @@ public record Journal(JournalStorage storage) {
     /// @param command the command line
     public Writer beginUnplanned(String kind, String user, String command, long epoch, Instant now)
             throws IOException {
-        var writer = new Writer(id(kind, afterAll(now)), 0, epoch, Map.of());
+        var writer = new Writer(nextId(kind, now), 0, epoch, Map.of());
         writer.append(
                 JournalEntry.Type.OPENED,
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                Map.of(KIND, kind, USER, user, "command", command),
+                Map.of(KIND, kind, USER, user, COMMAND, command),
                 now);
         return writer;
     }
@@ -191,6 +192,10 @@ public record Journal(JournalStorage storage) {
     /// after all others even if the clock was set back.
     public String nextId(Intent intent, Instant now) throws IOException {
         return id(intent, afterAll(now));
+    }
+
+    String nextId(String kind, Instant now) throws IOException {
+        return id(kind, afterAll(now));
     }
 
     private Instant afterAll(Instant now) throws IOException {

@@ -292,6 +292,13 @@ public final class StoredClusterState implements ClusterState {
         return new Journal(journal);
     }
 
+    /// Adds a checkpoint to the journal, and deletes earlier operations. The caller holds the
+    /// operation lock.
+    public void pruneJournal(Journal.Operation checkpoint, List<Journal.Operation> old)
+            throws IOException {
+        journal.prune(checkpoint, old);
+    }
+
     @Override
     public LockManager locks() throws IOException {
         return store.locks(

@@ -16,10 +16,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /// Stores a journal as one file per operation, with one line of JSON per entry. A torn last line
 /// was never acknowledged and is ignored.
@@ -43,12 +45,37 @@ final class StoredJournal implements Journal.JournalStorage {
     @Override
     public List<Operation> operations() throws IOException {
         var operations = new ArrayList<Operation>();
-        for (var id : ids()) {
+        var ids = ids();
+        over.keySet().retainAll(new HashSet<>(ids));
+        for (var id : ids) {
             var known = over.get(id);
             var operation = known == null ? read(id) : Optional.of(known.operation());
             operation.ifPresent(operations::add);
         }
-        return operations;
+        // Pruning may have replaced listed operations with a checkpoint that was not listed.
+        return operations.size() < ids.size() && !ids().containsAll(ids)
+                ? operations()
+                : operations;
+    }
+
+    /// Stores a checkpoint atomically, and then deletes operations that it covers.
+    void prune(Operation checkpoint, List<Operation> old) throws IOException {
+        var lines =
+                checkpoint.entries().stream()
+                        .map(entry -> line(entry) + "\n")
+                        .collect(Collectors.joining());
+        store.write(
+                file(checkpoint.id()),
+                lines.getBytes(StandardCharsets.UTF_8),
+                StateStore.Durability.SYNC);
+        for (var operation : old) {
+            store.delete(file(operation.id()));
+        }
+    }
+
+    private String line(JournalEntry entry) {
+        return JsonFormat.mapper()
+                .writeValueAsString(store.shared() ? entry.openedOn(Holder.thisMachine()) : entry);
     }
 
     private List<String> ids() throws IOException {
@@ -91,8 +118,7 @@ final class StoredJournal implements Journal.JournalStorage {
             // Some operations take no lock, so they have not been checked yet.
             store.requireWritable();
         }
-        var stored = store.shared() ? entry.openedOn(Holder.thisMachine()) : entry;
-        store.append(file, JsonFormat.mapper().writeValueAsString(stored));
+        store.append(file, line(entry));
     }
 
     @Override
