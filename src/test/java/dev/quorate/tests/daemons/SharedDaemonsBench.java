@@ -23,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -72,8 +73,11 @@ final class SharedDaemonsBench {
         var bench =
                 new SharedDaemonsBench(
                         Path.of(arguments[0]), Duration.ofSeconds(Long.parseLong(arguments[1])));
-        var first = Quorate.forTheClass(bench.state.variables());
-        var second = Quorate.forTheClass(bench.state.variables());
+        var variables = new HashMap<>(bench.state.variables());
+        // Replaces the options with which tests run the daemon.
+        variables.put("QUORATE_JAVA_OPTS", "");
+        var first = Quorate.forTheClass(variables);
+        var second = Quorate.forTheClass(variables);
         try {
             for (var count : List.of(arguments).subList(2, arguments.length)) {
                 while (bench.clusters.size() < Integer.parseInt(count)) {
