@@ -47,6 +47,9 @@ public record StateService(AppContext app) {
                 migration.run(
                         () -> open(to, scratch.resolve("check"), connections).stateStore(),
                         caller.user());
+                if (from.startsWith(FILE)) {
+                    StateMigration.replaceWithCopies(app.stateDirectory(to));
+                }
             }
             return new Migration(from, to, source.clusters(), change, warnings);
         } finally {

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,6 +50,11 @@ final class ClusterSupervisor implements AutoCloseable {
     private static final Duration HEARTBEAT_POLL_INTERVAL = Duration.ofMillis(500);
     private static final Duration COMPARISON_RETRY = Duration.ofMinutes(10);
     private static final Duration LOG_ROTATION_INTERVAL = Duration.ofMinutes(5);
+
+    /// Limits the clusters of a shared state that have been taken but not probed yet. If a takeover
+    /// started all at once, their probes would time out and raise false alerts.
+    private static final int STARTING_MAX = 8;
+
     private final StateDirectory directory;
     private final DaemonLock lock;
     private final ClusterReconciler.Binaries binaries;
@@ -74,6 +80,7 @@ final class ClusterSupervisor implements AutoCloseable {
     /// The threads that stop a cluster's workers and then release its lock.
     private final Map<String, Thread> releasing = new HashMap<>();
 
+    private final List<ClusterCollector> starting = new ArrayList<>();
     private boolean outageLogged;
     private final AtomicInteger count = new AtomicInteger();
     private volatile boolean closed;
@@ -168,12 +175,18 @@ final class ClusterSupervisor implements AutoCloseable {
             prepare(shared.get(), names);
         }
         var existing = new HashSet<String>();
+        var elsewhere = false;
         for (var name : names) {
             try {
                 if (shared.isEmpty() || assign(shared.get(), name)) {
                     update(name);
                 } else {
                     existing.add(name);
+                    elsewhere =
+                            elsewhere
+                                    || directory
+                                            .daemon(directory.clusterDirectory(name))
+                                            .isPresent();
                 }
                 problems.remove(name);
             } catch (OperatorException | IOException unreadable) {
@@ -193,7 +206,7 @@ final class ClusterSupervisor implements AutoCloseable {
         expected.addAll(others.unmonitored());
         existing.addAll(expected);
         notifier.retain(existing);
-        heartbeat.expect(expected);
+        heartbeat.expect(expected, elsewhere && automation.stateAvailable());
         backups.update();
     }
 
@@ -207,6 +220,7 @@ final class ClusterSupervisor implements AutoCloseable {
         outageLogged = outage.isPresent();
         releasing.values().removeIf(thread -> !thread.isAlive());
         others.retain(names);
+        starting.removeIf(collector -> !collector.starting());
         for (var name : locks.names()) {
             if (!names.contains(name) && !releasing.containsKey(name)) {
                 release(locks, name);
@@ -228,7 +242,7 @@ final class ClusterSupervisor implements AutoCloseable {
             return false;
         }
         var state = directory.clusterDirectory(name);
-        var assignment = locks.assign(state);
+        var assignment = locks.assign(state, starting.size() < STARTING_MAX);
         if (assignment != Assignment.DESTROYED
                 && !running.containsKey(name)
                 && stamps.remove(name) != null) {
@@ -319,10 +333,12 @@ final class ClusterSupervisor implements AutoCloseable {
 
     private void start(StoredClusterState state, String uid) throws IOException {
         var name = state.name();
+        directory.retireForeignSpool(state);
         var conditions = new ConditionMonitor(state, ConditionMonitor::log);
         // This daemon must know the previous daemon's alerts in order to resolve them.
         shared.ifPresent(_ -> notifier.update(name, conditions.active()));
         var collector = metrics.register(state);
+        shared.ifPresent(_ -> starting.add(collector));
         var loop =
                 new ClusterLoop(
                         name,
@@ -378,6 +394,14 @@ final class ClusterSupervisor implements AutoCloseable {
                 shared.get().check(cluster);
             } else {
                 lock.check();
+            }
+        }
+
+        @Override
+        public void confirm() throws IOException {
+            check();
+            if (shared.isPresent()) {
+                shared.get().confirm(cluster);
             }
         }
 

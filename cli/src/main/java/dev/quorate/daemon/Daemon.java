@@ -71,10 +71,16 @@ public final class Daemon {
     public void run() throws IOException, InterruptedException {
         try (listener) {
             LOG.atInfo()
-                    .addKeyValue("state", directory.root())
+                    .addKeyValue("state", directory.stateStore().location(""))
                     .addKeyValue("pid", ProcessHandle.current().pid())
                     .log("daemon started");
             directory.stateStore().cache();
+            if (directory.stateStore().shared() && directory.clusters().isEmpty()) {
+                LOG.warn(
+                        "the state at {} has no clusters; if it should, check the prefix in"
+                                + " QUORATE_STATE",
+                        directory.stateStore().location(""));
+            }
             while (!stopping()) {
                 runOneTerm();
             }

@@ -26,6 +26,7 @@ final class HeartbeatSender {
     private final Map<String, Check> checks = new ConcurrentHashMap<>();
     private final long started;
     private volatile Set<String> clusters = Set.of();
+    private volatile boolean others;
     private long due;
     private String warned = "";
 
@@ -38,8 +39,11 @@ final class HeartbeatSender {
     }
 
     /// Sets the clusters that must have passed a recent check.
-    void expect(Set<String> names) {
+    ///
+    /// @param others whether other daemons monitor further clusters
+    void expect(Set<String> names, boolean others) {
         clusters = names;
+        this.others = others;
         checks.keySet().retainAll(names);
     }
 
@@ -86,7 +90,7 @@ final class HeartbeatSender {
                 return Optional.of(name + ": " + check.problem().get());
             }
         }
-        return expected.isEmpty() ? Optional.of("no clusters found") : Optional.empty();
+        return expected.isEmpty() && !others ? Optional.of("no clusters found") : Optional.empty();
     }
 
     /// Logs a problem once, even if its cause contains a changing age.

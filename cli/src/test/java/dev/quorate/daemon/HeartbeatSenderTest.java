@@ -57,7 +57,7 @@ class HeartbeatSenderTest {
     @Test
     void callsOnlyWhileEveryClusterHasPassedARecentCheck() {
         assertThat(callsAfter(0)).as("no clusters").isFalse();
-        sender.expect(Set.of("dev", "prod"));
+        sender.expect(Set.of("dev", "prod"), false);
         sender.checked("dev", Optional.empty());
         assertThat(callsAfter(1)).as("one cluster is unknown").isFalse();
         sender.checked("prod", Optional.of("RPO is 2m"));
@@ -71,7 +71,7 @@ class HeartbeatSenderTest {
 
     @Test
     void retriesAFailedCallBeforeTheNextIsDue() {
-        sender.expect(Set.of("dev"));
+        sender.expect(Set.of("dev"), false);
         sender.checked("dev", Optional.empty());
         status = 503;
 

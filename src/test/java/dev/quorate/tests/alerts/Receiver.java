@@ -64,6 +64,10 @@ public final class Receiver implements AutoCloseable {
         status = code;
     }
 
+    public boolean wasCalled(String path) {
+        return !calls(path).isEmpty();
+    }
+
     List<Call> calls(String path) {
         return calls.stream().filter(call -> call.path().equals(path)).toList();
     }

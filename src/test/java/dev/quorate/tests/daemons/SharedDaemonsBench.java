@@ -35,13 +35,18 @@ import java.util.regex.Pattern;
 /// resource use over SECONDS after an equally long warm-up, and the time until one daemon archives
 /// all clusters after the other is paused, and after it is killed.
 final class SharedDaemonsBench {
+    /// The daemons treat each name as a separate cluster, with its own connections. 200 idle etcd
+    /// processes would use most of one core.
+    private static final int NAMES_PER_PROCESS = 20;
+
     private static final Pattern STREAMING =
             Pattern.compile("(?m)^quorate_archive_state\\{.*state=\"streaming\"} 1");
 
-    private final List<ExternalEtcd> clusters = new ArrayList<>();
+    private final List<ExternalEtcd> processes = new ArrayList<>();
     private final StateEtcd state;
     private final Path directory;
     private final Duration time;
+    private int clusters;
 
     private record Manager(Quorate quorate, RunningCommand daemon, int port) {
         static Manager start(Quorate quorate) throws IOException {
@@ -80,7 +85,7 @@ final class SharedDaemonsBench {
         var second = Quorate.forTheClass(variables);
         try {
             for (var count : List.of(arguments).subList(2, arguments.length)) {
-                while (bench.clusters.size() < Integer.parseInt(count)) {
+                while (bench.clusters < Integer.parseInt(count)) {
                     bench.adopt(first);
                 }
                 bench.measure(Manager.start(first), Manager.start(second));
@@ -94,25 +99,20 @@ final class SharedDaemonsBench {
     }
 
     private void adopt(Quorate quorate) throws IOException {
-        var name = "c%03d".formatted(clusters.size());
-        // Slow ticks leave the processor to the daemons.
-        var etcd =
-                ExternalEtcd.start(
-                        Fleet.VERSION,
-                        directory.resolve(name),
-                        1,
-                        Transport.MUTUAL_TLS,
-                        "--heartbeat-interval=500",
-                        "--election-timeout=2500");
-        clusters.add(etcd);
+        var name = "c%03d".formatted(clusters);
+        if (clusters++ % NAMES_PER_PROCESS == 0) {
+            processes.add(
+                    ExternalEtcd.start(
+                            Fleet.VERSION, directory.resolve(name), 1, Transport.MUTUAL_TLS));
+        }
         var adopt = new ArrayList<>(List.of("cluster", "adopt", name, "--yes"));
         adopt.add("--store=file://" + Files.createDirectories(directory.resolve("store")));
-        adopt.addAll(etcd.adoptFlags());
+        adopt.addAll(processes.getLast().adoptFlags());
         quorate.succeed(adopt.toArray(String[]::new));
     }
 
     private void measure(Manager one, Manager other) throws Exception {
-        System.out.println(Text.count(clusters.size(), "cluster"));
+        System.out.println(Text.count(clusters, "cluster"));
         report("divided after", () -> divided(one, other));
         pause();
         var pids = List.of(one.daemon.pid(), other.daemon.pid(), state.member().pid());
@@ -152,11 +152,11 @@ final class SharedDaemonsBench {
         var active = one.archiving() > 0 ? one : other;
         var standby = active.equals(one) ? other : one;
         DaemonTestCluster.signal(active.daemon.pid(), "STOP");
-        report("takeover after SIGSTOP", () -> standby.archiving() == clusters.size());
+        report("takeover after SIGSTOP", () -> standby.archiving() == clusters);
         DaemonTestCluster.signal(active.daemon.pid(), "CONT");
         report("divided again after", () -> divided(one, other) && standby.archiving() > 0);
         standby.daemon.kill();
-        report("takeover after SIGKILL", () -> active.archiving() == clusters.size());
+        report("takeover after SIGKILL", () -> active.archiving() == clusters);
         active.daemon.kill();
         Files.writeString(
                 Path.of("target/shared-daemons.log"),
@@ -166,7 +166,7 @@ final class SharedDaemonsBench {
     private boolean divided(Manager one, Manager other) throws IOException {
         long first = one.archiving();
         long second = other.archiving();
-        return first + second == clusters.size() && Math.abs(first - second) <= 1;
+        return first + second == clusters && Math.abs(first - second) <= 1;
     }
 
     private static void report(String label, Callable<Boolean> condition) {

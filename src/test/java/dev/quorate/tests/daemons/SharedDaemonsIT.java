@@ -3,9 +3,13 @@ package dev.quorate.tests.daemons;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.app.AppContext;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.alerts.Receiver;
+import dev.quorate.tests.fixture.AdjustableClock;
+import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -13,6 +17,7 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
+import dev.quorate.tests.fixture.Relay;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.fixture.StateEtcd;
 import dev.quorate.tests.repair.DaemonTestCluster;
@@ -34,9 +39,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Tests two daemons that have their state in etcd and share only the backup store.
 class SharedDaemonsIT {
@@ -74,16 +83,27 @@ class SharedDaemonsIT {
     void takesOverAnExternalClusterFromAKilledDaemon() throws Exception {
         var etcd = etcd("prod", Transport.MUTUAL_TLS);
         var prod = new AdoptedCluster(first, etcd, directory);
+        addOperations(200);
         var active = start(first);
         awaitArchiver(active);
-        var standby = start(second);
-        try (var writer = RecordingWriter.to(etcd.endpoints(), etcd.credentials())) {
-            long begun = System.nanoTime();
+        await(
+                "a pruned journal",
+                this::journal,
+                text -> text.contains("prune") && text.split("OPENED", -1).length < 110);
+        try (var receiver = new Receiver();
+                var writer = RecordingWriter.to(etcd.endpoints(), etcd.credentials())) {
+            Files.writeString(
+                    second.home().resolve("daemon.yaml"),
+                    "heartbeat: {url: '%s'}\n".formatted(receiver.url("/idle")));
+            var standby = start(second);
+            await(
+                    "the heartbeat of the idle daemon",
+                    () -> receiver.wasCalled("/idle"),
+                    called -> called);
             active.kill();
 
             awaitArchiver(standby);
 
-            printTakeover("killed", begun);
             assertAllRestorable(prod, writer);
         }
     }
@@ -103,11 +123,9 @@ class SharedDaemonsIT {
             var standby = start(second);
             etcd.member(3).stop();
             receiver.await("/first", "QuorateNoFailureTolerance", "firing");
-            long begun = System.nanoTime();
             DaemonTestCluster.signal(active.pid(), "STOP");
             try {
                 awaitArchiver(standby);
-                printTakeover("paused", begun);
             } finally {
                 DaemonTestCluster.signal(active.pid(), "CONT");
             }
@@ -178,7 +196,7 @@ class SharedDaemonsIT {
                     list -> list.toString().split("HEALTHY", -1).length == 3);
             assertThat(second.succeed("ui").out()).contains(":" + secondPort);
             var status = first.run("daemon", "status").out();
-            System.out.println(status);
+
             assertThat(status)
                     .containsPattern("\\(pid %d\\) +a\n".formatted(two.pid()))
                     .containsPattern("\\(pid %d\\) +b\n".formatted(one.pid()));
@@ -190,7 +208,8 @@ class SharedDaemonsIT {
             var alert = receiver.await("/hook", "QuorateNotMonitored", "firing");
             assertThat(alert.toString()).contains(key.toString());
             assertThat(owners().getFirst()).isZero();
-            System.out.println(first.run("daemon", "status").expect(3).out());
+            assertThat(first.run("daemon", "status").expect(3).out())
+                    .containsPattern("a +not monitored");
 
             Files.move(moved, key);
             await("all clusters monitored", this::owners, pids -> !pids.contains(0L));
@@ -200,66 +219,292 @@ class SharedDaemonsIT {
 
     @Test
     @Tag("full")
+    void takesOverFromADaemonThatIsCutOffFromTheState() throws Exception {
+        var etcd = etcd("prod", Transport.PLAIN);
+        var prod = new AdoptedCluster(first, etcd, directory);
+        var connected = new AtomicBoolean(true);
+        try (var relay =
+                        Relay.to(
+                                state.member().endpoint(),
+                                _ -> _ -> Optional.of(Duration.ZERO).filter(_ -> connected.get()));
+                var writer = RecordingWriter.to(etcd.endpoints(), etcd.credentials())) {
+            var active =
+                    first.startThrough(
+                            List.of(
+                                    "env",
+                                    "QUORATE_STATE=etcd://%s/quorate".formatted(relay.endpoint())),
+                            "daemon",
+                            "run",
+                            "--listen",
+                            "off");
+            daemons.add(active);
+            awaitArchiver(active);
+            var standby = start(second);
+            connected.set(false);
+
+            awaitArchiver(standby);
+            prod.assertArchivesWrites();
+            connected.set(true);
+
+            awaitLog(active, "no longer monitoring");
+            awaitRegistered(active);
+            assertAllRestorable(prod, writer);
+            assertThat(owners()).containsExactly(standby.pid());
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void takesAClusterFromADaemonThatCannotArchiveIt() throws Exception {
+        var etcd = etcd("prod", Transport.PLAIN);
+        var broken = start(second);
+        awaitLog(broken, "%s has no clusters".formatted(state.url("quorate")));
+        Files.createFile(
+                Files.createDirectories(second.home().resolve("clusters/prod")).resolve("spool"));
+        var prod = new AdoptedCluster(first, etcd, directory);
+        awaitLog(broken, "ArchiveFailing");
+        try (var writer = RecordingWriter.to(etcd.endpoints(), etcd.credentials())) {
+            awaitArchiver(start(first));
+
+            assertAllRestorable(prod, writer);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void daemonThatLacksTheBackupStoreGetsNoShare() throws Exception {
+        assumeTrue(
+                new ProcessBuilder("unshare", "-m", "true").start().waitFor() == 0,
+                "needs root to hide a directory");
+        var hidden = Files.createDirectories(directory.resolve("hidden"));
+        var etcd = etcd("prod", Transport.PLAIN);
+        for (var name : List.of("a", "b", "c")) {
+            var store =
+                    name.equals("c") ? Files.createDirectories(directory.resolve("store")) : hidden;
+            first.succeed(
+                    "cluster",
+                    "adopt",
+                    name,
+                    "--endpoints=" + etcd.urls().getFirst(),
+                    "--store=file://" + store,
+                    "--yes");
+        }
+        long one = start(first).pid();
+        await("all clusters", this::owners, List.of(one, one, one)::equals);
+
+        var two =
+                second.startThrough(
+                        List.of(
+                                "unshare",
+                                "-m",
+                                "sh",
+                                "-c",
+                                "mount -t tmpfs none $0 && exec \"$@\"",
+                                hidden.toString()),
+                        "daemon",
+                        "run",
+                        "--listen",
+                        "off");
+        daemons.add(two);
+
+        assertThat(await("a share", this::owners, pids -> pids.contains(two.pid())))
+                .containsExactly(one, one, two.pid());
+    }
+
+    @Test
+    @Tag("full")
     void finishesTheReplacementOfAKilledDaemon() throws Exception {
-        var fleet = Fleet.shared().reset();
-        var store = Files.createDirectories(directory.resolve("store"));
-        var cluster =
-                fleet.create(
-                        first,
-                        "prod",
-                        3,
-                        3,
-                        "backup: {store: 'file://%s'}".formatted(store),
-                        "replacement: {grace: {dataLost: 1s}}");
+        var cluster = createOnServers();
+        var active = start(first);
+        awaitArchiver(active);
+        start(second);
+        try (var writer = RecordingWriter.to(cluster)) {
+            wipeSecondMember();
+            awaitLog(active, "as a learner");
+
+            active.kill();
+
+            assertThat(healthy(cluster)).isLessThan(3);
+            assertReplacedOnce(cluster, writer);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void daemonThatWakesInTheMiddleOfAReplacementChangesNothing() throws Exception {
+        var cluster = createOnServers();
         var active = start(first);
         awaitArchiver(active);
         var standby = start(second);
         try (var writer = RecordingWriter.to(cluster)) {
-            fleet.host(2)
-                    .succeed(
-                            "rm -rf /var/lib/etcd/prod/member; systemctl kill -s KILL"
-                                    + " quorate-etcd-prod");
-            assertThat(active.awaitCondition(() -> active.errors().contains("as a learner")))
-                    .isTrue();
-            active.kill();
-            long begun = System.nanoTime();
-            assertThat(ManagedCluster.each(cluster.status(), "state"))
-                    .filteredOn("HEALTHY"::equals)
-                    .hasSizeLessThan(3);
+            wipeSecondMember();
+            awaitLog(active, "as a learner");
+            DaemonTestCluster.signal(active.pid(), "STOP");
+            String journal;
+            String process;
+            try {
+                assertThat(healthy(cluster)).isLessThan(3);
+                await("three healthy voters", () -> healthy(cluster), count -> count == 3);
+                journal =
+                        await(
+                                "the end of the operation",
+                                this::journal,
+                                text ->
+                                        text.lines().filter(line -> line.contains("OPENED")).count()
+                                                == text.lines()
+                                                        .filter(line -> line.contains("CLOSED"))
+                                                        .count());
+                process = secondMemberProcess();
+            } finally {
+                DaemonTestCluster.signal(active.pid(), "CONT");
+            }
 
-            await("the takeover", this::owners, List.of(standby.pid())::equals);
-            printTakeover("killed during a replacement", begun);
-            var healthy =
-                    await(
-                            "three healthy voters",
-                            cluster::status,
-                            status -> status.at("/quorum/healthy").asInt() == 3);
-
-            assertThat(ManagedCluster.each(healthy, "name"))
-                    .containsExactly("prod-1", "prod-3", "prod-4");
-            writer.awaitProgress();
-            writer.verifyAllPresent(cluster);
-            var file = directory.resolve("keys.jsonl");
-            await(
-                    "all acknowledged writes in the archive",
-                    () -> {
-                        Files.deleteIfExists(file);
-                        second.succeed(
-                                "restore",
-                                "keys",
-                                "-c",
-                                "prod",
-                                "--latest",
-                                "--prefix",
-                                "writer/",
-                                "--to-file",
-                                file.toString());
-                        return Files.readString(file);
-                    },
-                    restored ->
-                            writer.keys().stream().allMatch(key -> restored.contains(key + "\"")));
-            second.succeed("backup", "window", "-c", "prod");
+            awaitLog(active, "no longer monitoring");
+            awaitRegistered(active);
+            assertReplacedOnce(cluster, writer);
+            assertThat(owners()).containsExactly(standby.pid());
+            // The woken daemon exits only after its interrupted step has ended.
+            DaemonTestCluster.signal(active.pid(), "TERM");
+            active.await().expect(0);
+            assertThat(journal()).isEqualTo(journal);
+            assertThat(secondMemberProcess()).isEqualTo(process);
         }
+    }
+
+    @Test
+    @Tag("full")
+    void defersRepairAndPruningUntilTheStateReturns() throws Exception {
+        var cluster = createOnServers();
+        first.succeed("backup", "now", "-c", "prod");
+        first.succeed("backup", "now", "-c", "prod");
+        var snapshots = storedSnapshots();
+        var clock = AdjustableClock.in(directory);
+        var active = first.start(clock, "daemon", "run", "--listen", "off");
+        daemons.add(active);
+        awaitArchiver(active);
+        start(second);
+        var endpoint = cluster.endpoints().getFirst();
+        var etcdctl = new Etcdctl(cluster.programs(), cluster.tls());
+        var members = etcdctl.run(endpoint, "", "member", "list");
+        try (var writer = RecordingWriter.to(cluster)) {
+            long end = System.nanoTime() + OUTAGE.toNanos();
+            state.member().kill();
+            awaitLog(active, "is unavailable");
+            wipeSecondMember();
+            // The daily pruning is now due, and the snapshots have expired.
+            clock.set(Duration.ofHours(25));
+
+            do {
+                long last = lastStoredRevision();
+                await("more revisions", this::lastStoredRevision, stored -> stored > last);
+                assertThat(etcdctl.run(endpoint, "", "member", "list")).isEqualTo(members);
+                assertThat(storedSnapshots()).isEqualTo(snapshots);
+            } while (System.nanoTime() - end < 0);
+            state.member().start();
+            state.etcd().awaitReady();
+
+            assertReplacedOnce(cluster, writer);
+            await(
+                    "the deferred pruning",
+                    this::storedSnapshots,
+                    left -> !left.containsAll(snapshots));
+        }
+    }
+
+    private void addOperations(int count) throws IOException {
+        var variables = new HashMap<>(state.variables());
+        variables.putAll(first.environment());
+        var app = new AppContext(variables, InstantSource.system());
+        try {
+            var journal = app.stateDirectory().clusterDirectory("prod").journal();
+            for (var i = 0; i < count; i++) {
+                var now = Instant.now();
+                journal.beginUnplanned("keys", "ops", "restore keys", 0, now).close("done", now);
+            }
+        } finally {
+            app.close();
+        }
+    }
+
+    private ManagedCluster createOnServers() throws Exception {
+        return Fleet.shared()
+                .reset()
+                .create(
+                        first,
+                        "prod",
+                        3,
+                        3,
+                        "backup: {store: 'file://%s', retention: {keep: 1, window: 1h, daily: 0, weekly: 0}}"
+                                .formatted(Files.createDirectories(directory.resolve("store"))),
+                        "replacement: {grace: {dataLost: 1s}}");
+    }
+
+    private static void wipeSecondMember() throws Exception {
+        Fleet.shared()
+                .host(2)
+                .succeed(
+                        "rm -rf /var/lib/etcd/prod/member; systemctl kill -s KILL"
+                                + " quorate-etcd-prod");
+    }
+
+    private static String secondMemberProcess() throws Exception {
+        return Fleet.shared()
+                .host(2)
+                .succeed("systemctl show -p MainPID -p ActiveState quorate-etcd-prod");
+    }
+
+    private static int healthy(ManagedCluster cluster) {
+        return cluster.status().at("/quorum/healthy").asInt();
+    }
+
+    private static void awaitLog(RunningCommand daemon, String text) {
+        assertThat(daemon.awaitCondition(() -> daemon.errors().contains(text))).as(text).isTrue();
+    }
+
+    private String journal() throws Exception {
+        return state.etcd()
+                .etcdctl(
+                        "get",
+                        "--prefix",
+                        "/quorate/data/clusters/prod/journal/",
+                        "--print-value-only");
+    }
+
+    private List<String> storedSnapshots() {
+        return withoutState("backup", "list").findValuesAsString("id");
+    }
+
+    /// Checks that the cluster has three voters, and that it and the archive have every write.
+    private void assertReplacedOnce(ManagedCluster cluster, RecordingWriter writer)
+            throws Exception {
+        await("three healthy voters", () -> healthy(cluster), count -> count == 3);
+        assertThat(ManagedCluster.each(cluster.status(), "name"))
+                .containsExactly("prod-1", "prod-3", "prod-4");
+        writer.awaitProgress();
+        writer.verifyAllPresent(cluster);
+        var file = directory.resolve("keys.jsonl");
+        await(
+                "all acknowledged writes in the archive",
+                () -> {
+                    Files.deleteIfExists(file);
+                    second.succeed(
+                            "restore",
+                            "keys",
+                            "-c",
+                            "prod",
+                            "--latest",
+                            "--prefix",
+                            "writer/",
+                            "--to-file",
+                            file.toString());
+                    return Files.readString(file);
+                },
+                restored -> writer.keys().stream().allMatch(key -> restored.contains(key + "\"")));
+        assertThat(
+                        second.succeed("backup", "window", "-c", "prod", "-o", "json")
+                                .json()
+                                .required("gaps"))
+                .isEmpty();
     }
 
     private ExternalEtcd etcd(String name, Transport transport) throws IOException {
@@ -319,27 +564,23 @@ class SharedDaemonsIT {
                                 && archiver.path("state").asString().equals("streaming"));
     }
 
-    private static void printTakeover(String event, long begun) {
-        System.out.printf(
-                "took over %d ms after the active daemon was %s%n",
-                Duration.ofNanos(System.nanoTime() - begun).toMillis(), event);
+    /// Reads the backup store without any state.
+    private JsonNode withoutState(String group, String command) {
+        return new InProcessCli(directory.resolve("no-state"))
+                .succeed(
+                        group,
+                        command,
+                        "-c",
+                        "prod",
+                        "--store",
+                        "file://" + directory.resolve("store"),
+                        "-o",
+                        "json")
+                .json();
     }
 
-    /// Reads the backup store without any state.
-    private long lastStoredRevision() throws IOException {
-        var window =
-                new InProcessCli(directory.resolve("no-state"))
-                        .succeed(
-                                "backup",
-                                "window",
-                                "-c",
-                                "prod",
-                                "--store",
-                                "file://" + directory.resolve("store"),
-                                "-o",
-                                "json")
-                        .json();
-        return window.findValues("lastRevision").stream()
+    private long lastStoredRevision() {
+        return withoutState("backup", "window").findValues("lastRevision").stream()
                 .mapToLong(JsonNode::asLong)
                 .max()
                 .orElseThrow();

@@ -34,6 +34,23 @@ class EtcdStateStoreIT extends EtcdStateContract {
     }
 
     @Test
+    void savesNewerKeysWhenTheStateIsRestoredFromABackup() throws Exception {
+        var store = open("a");
+        store.changeFiles(PKI, () -> Files.writeString(store.files(PKI), "old CA"));
+        var snapshot = directory.resolve("state.db");
+        state.etcd().etcdctl("snapshot", "save", snapshot.toString());
+        store.changeFiles(PKI, () -> Files.writeString(store.files(PKI), "new CA"));
+        disconnect();
+
+        state.etcd().restore(snapshot, "--bump-revision=1000", "--mark-compacted");
+
+        assertThat(open("a").files(PKI)).hasContent("old CA");
+        try (var saved = Files.list(directory.resolve("a/quarantine"))) {
+            assertThat(saved.findAny().orElseThrow().resolve(PKI)).hasContent("new CA");
+        }
+    }
+
+    @Test
     void namesTheWrongSettingAndChangesNothing() throws Exception {
         write(open("a"), RECORD, "value");
         var before = state.etcd().etcdctl("get", "--prefix", "/", "--keys-only");

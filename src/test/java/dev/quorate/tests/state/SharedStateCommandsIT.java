@@ -3,6 +3,8 @@ package dev.quorate.tests.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.AppContext;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.ClusterRegistry;
@@ -29,7 +31,9 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -162,9 +166,36 @@ class SharedStateCommandsIT {
                         "--yes");
         assertThat(file).isNotEmptyFile();
 
+        recoverFromEscrow(b.succeed("dr", "runbook", "-c", "prod").out());
+
         b.succeed("cluster", "forget", "prod", "--yes");
         a.succeed("backup", "list", "-c", "prod");
         assertThat(a.home().resolve("clusters/prod/password")).doesNotExist();
+    }
+
+    /// Follows the runbook from the escrow to a new shared state.
+    private void recoverFromEscrow(String runbook) throws Exception {
+        var script = runbook.replaceFirst("(?s).*```\n(age -d .*?)```.*", "$1");
+        var home =
+                shell(
+                                "cp recovery recovery.txt; cp backups/prod/escrow.age .\n%s\necho $QUORATE_HOME"
+                                        .formatted(script))
+                        .lines()
+                        .toList()
+                        .getLast();
+        var recovered =
+                new InProcessCli(Path.of(home), InstantSource.system(), state.credentials());
+        recovered.succeed("ops", "list");
+        assertThat(runbook).contains("quorate state migrate --to " + state.url("shared-recovered"));
+        recovered.succeed("state", "migrate", "--to", state.url("shared-recovered"), "--yes");
+        machine("c", state.variables("shared-recovered"))
+                .succeed(
+                        "backup",
+                        "verify",
+                        "-c",
+                        "prod",
+                        "--identity",
+                        state.identity().toString());
     }
 
     @Test
@@ -197,6 +228,57 @@ class SharedStateCommandsIT {
     }
 
     @Test
+    void refusesToRestoreTheClusterThatHoldsTheStateInPlace() throws Exception {
+        var b = machine("b", state.variables("itself"));
+        var adopt =
+                new ArrayList<>(List.of("cluster", "adopt", "own", "--store", store(), "--yes"));
+        adopt.addAll(state.etcd().adoptFlags());
+        b.succeed(adopt.toArray(String[]::new));
+
+        assertThat(
+                        b.run("restore", "run", "-c", "own", "--in-place", "--latest", "--yes")
+                                .expect(6)
+                                .err())
+                .contains("it serves the state at " + state.url("itself"));
+    }
+
+    @Test
+    void reportsTheSpoolOfAnotherMachine() throws Exception {
+        machine("a", state.variables("spool"))
+                .succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
+        var a = context("a", "spool");
+        try {
+            a.stateDirectory()
+                    .clusterDirectory("prod")
+                    .record("archiver.json", ArchiverHeartbeat.class)
+                    .write(
+                            new ArchiverHeartbeat(
+                                    1,
+                                    Instant.now(),
+                                    1,
+                                    "other/pid",
+                                    "stopped",
+                                    "",
+                                    9,
+                                    2,
+                                    9,
+                                    Optional.empty(),
+                                    7,
+                                    700,
+                                    false,
+                                    ""));
+        } finally {
+            a.close();
+        }
+
+        var status =
+                machine("b", state.variables("spool"))
+                        .run("backup", "archive", "status", "-c", "prod", "-o", "json");
+
+        assertThat(status.json().at("/spool/segments").asInt()).isEqualTo(7);
+    }
+
+    @Test
     void sharesTheCertificatesOfAMigratedCluster() throws Exception {
         var files = machine("a", state.credentials());
         var spec =
@@ -213,8 +295,8 @@ class SharedStateCommandsIT {
             ca = cluster.pki().clientCaCertificate();
         }
         files.succeed("state", "migrate", "--to", state.url("pki"), "--yes");
-        var a = context("a");
-        var b = context("b");
+        var a = context("a", "pki");
+        var b = context("b", "pki");
 
         try (var first = a.open("managed");
                 var second = b.open("managed")) {
@@ -241,8 +323,8 @@ class SharedStateCommandsIT {
         }
     }
 
-    private AppContext context(String machine) {
-        var variables = new HashMap<>(state.variables("pki"));
+    private AppContext context(String machine, String prefix) {
+        var variables = new HashMap<>(state.variables(prefix));
         variables.put("QUORATE_HOME", directory.resolve(machine).toString());
         return new AppContext(variables, InstantSource.system());
     }
@@ -260,6 +342,48 @@ class SharedStateCommandsIT {
           backup: {store: "%s"}
         """
                 .formatted(address, clientPort, store());
+    }
+
+    @Test
+    void keepsKeysAndSpoolApartWhenAnotherMachineReusesAName() throws Exception {
+        var files = machine("a", state.credentials());
+        files.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
+        files.succeed("state", "migrate", "--to", state.url("reuse"), "--yes");
+        var key = files.home().resolve("clusters/prod/pki/signer/key.pem");
+        assertThat(key).exists();
+        var b = context("b", "reuse");
+        var a = context("a", "reuse");
+        try {
+            var here = a.stateDirectory();
+            here.retireForeignSpool(here.clusterDirectory("prod"));
+            Files.createFile(
+                    Files.createDirectories(SpoolState.directory(here.clusterDirectory("prod")))
+                            .resolve("1.qlog.zst"));
+            var other = machine("b", state.variables("reuse"));
+            other.succeed("cluster", "forget", "prod", "--yes");
+            var uid = b.stateDirectory().clusterDirectory("prod").record().uid();
+            b.stateDirectory().retire("prod", uid);
+
+            var _ = here.newCluster("prod").pki();
+            assertThat(key).doesNotExist();
+            other.succeed(
+                    "cluster",
+                    "adopt",
+                    "prod",
+                    endpoints(),
+                    "--user=root",
+                    "--password-file=" + etcd.passwordFile(),
+                    "--store",
+                    store() + "/second",
+                    "--yes");
+            here.retireForeignSpool(here.clusterDirectory("prod"));
+
+            assertThat(SpoolState.of(here.clusterDirectory("prod")).segments()).isZero();
+            assertThat(SpoolState.of(here.retired("prod").getFirst()).segments()).isOne();
+        } finally {
+            a.close();
+            b.close();
+        }
     }
 
     @Test

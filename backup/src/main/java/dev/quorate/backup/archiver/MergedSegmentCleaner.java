@@ -55,7 +55,7 @@ final class MergedSegmentCleaner {
         for (var merged : now.entrySet()) {
             if (before.containsAll(merged.getValue()) && intact(merged.getKey())) {
                 for (var part : merged.getValue()) {
-                    gate.passDeletion();
+                    gate.passExclusive();
                     log.delete(part);
                 }
             }

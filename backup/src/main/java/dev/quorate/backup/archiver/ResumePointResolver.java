@@ -176,7 +176,7 @@ final class ResumePointResolver {
 
     private LineageId openSuccessor(LineageId closed, long last)
             throws IOException, InterruptedException {
-        setup.gate().pass();
+        setup.gate().passExclusive();
         var next =
                 setup.repository()
                         .openSuccessor(closed, last, setup.key(), setup.clock().instant());
@@ -349,7 +349,7 @@ final class ResumePointResolver {
     }
 
     private void record(Gap gap) throws IOException, InterruptedException {
-        setup.gate().pass();
+        setup.gate().passExclusive();
         setup.log().record(gap, setup.key());
     }
 

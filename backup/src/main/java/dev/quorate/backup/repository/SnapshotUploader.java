@@ -100,8 +100,8 @@ public final class SnapshotUploader {
     public interface Gate {
         void pass() throws IOException;
 
-        /// Runs before an object is deleted.
-        default void passDeletion() throws IOException {
+        /// Runs before a change that only one process may make, such as a deletion or a gap record.
+        default void passExclusive() throws IOException {
             pass();
         }
     }

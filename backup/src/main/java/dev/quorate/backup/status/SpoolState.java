@@ -32,6 +32,16 @@ public record SpoolState(int segments, long bytes) {
         return new SpoolState(found.number, found.bytes);
     }
 
+    /// Returns the spool of this machine or, if it is fuller, that of the last daemon that archived
+    /// from a shared state.
+    public static SpoolState ofAnyMachine(StoredClusterState state) throws IOException {
+        var local = of(state);
+        return ArchiverHeartbeat.read(state)
+                .filter(last -> state.store().shared() && last.spooledSegments() > local.segments())
+                .map(last -> new SpoolState(last.spooledSegments(), last.spooledBytes()))
+                .orElse(local);
+    }
+
     /// Counts segments, tolerating files that a running archiver deletes during the walk.
     private static final class Segments extends SimpleFileVisitor<Path> {
         private int number;

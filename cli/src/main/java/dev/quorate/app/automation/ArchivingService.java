@@ -62,7 +62,7 @@ public record ArchivingService(
     }
 
     /// With a shared state, two daemons may archive at once, because overlapping segments are
-    /// valid. Only deleting needs the lock, and the state to confirm it.
+    /// valid. Deletions, gaps and new lineages need the lock, and the state to confirm it.
     private Gate gate() {
         var watch = automation.watch(state);
         if (!state.store().shared()) {
@@ -73,11 +73,8 @@ public record ArchivingService(
             public void pass() {}
 
             @Override
-            public void passDeletion() throws IOException {
-                watch.check();
-                if (!automation.stateAvailable()) {
-                    throw new IOException("the state is unavailable");
-                }
+            public void passExclusive() throws IOException {
+                watch.confirm();
             }
         };
     }
@@ -125,6 +122,7 @@ public record ArchivingService(
 
     /// Uploads the segments that an earlier archiver left in the spool. It needs no member.
     public void uploadBacklog(Cluster cluster) throws IOException, InterruptedException {
+        automation.directory().retireForeignSpool(state);
         if (SpoolState.of(state).segments() == 0) {
             return;
         }
@@ -164,7 +162,7 @@ public record ArchivingService(
 
     /// Checks the repository's signer. A repository without a snapshot of this cluster may belong
     /// to the next cluster of the same name, and segments alone cannot be restored.
-    private static boolean ownsRepository(Cluster cluster, ClusterStore store) throws IOException {
+    static boolean ownsRepository(Cluster cluster, ClusterStore store) throws IOException {
         var key = cluster.pki().signer().verifyingKey();
         return store.repository().namedSigner().filter(key::equals).isPresent();
     }

@@ -33,6 +33,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Performs the daemon's work on the clusters of a state directory.
 ///
@@ -59,10 +60,14 @@ public record AutomationService(
     /// logged.
     public void uploadSpool(StoredClusterState state) throws InterruptedException {
         try {
-            if (SpoolState.of(state).segments() > 0) {
-                try (var cluster = open(state)) {
-                    new ArchivingService(this, state, Thread.currentThread()::isInterrupted)
-                            .uploadBacklog(cluster);
+            for (var owner :
+                    Stream.concat(Stream.of(state), directory.retired(state.name()).stream())
+                            .toList()) {
+                if (SpoolState.of(owner).segments() > 0) {
+                    try (var cluster = open(owner)) {
+                        new ArchivingService(this, owner, Thread.currentThread()::isInterrupted)
+                                .uploadBacklog(cluster);
+                    }
                 }
             }
         } catch (OperatorException | IOException e) {

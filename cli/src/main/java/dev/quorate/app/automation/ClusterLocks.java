@@ -6,6 +6,8 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.RemoteProbes.Result;
+import dev.quorate.app.status.ActiveConditions;
+import dev.quorate.app.status.Condition.Type;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -22,25 +24,47 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Decides which clusters of a shared state this daemon monitors, and holds their [Role#LEADER]
 /// locks.
 ///
-/// A daemon takes a free cluster at once while it has less than its share, and after a delay
-/// otherwise. It asks a daemon that has at least two clusters more to yield an idle one. One thread
-/// calls [#count] and [#assign].
+/// A daemon takes a free cluster at once while it has less than its share, after a delay otherwise,
+/// and after a longer delay if it cannot do all of the cluster's work. It asks for an idle cluster
+/// whose work it can do if the other daemon fails at that work, or has at least two clusters more.
+/// One thread calls [#count] and [#assign].
 public final class ClusterLocks {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterLocks.class);
     private static final String COMMAND = "daemon run";
 
     /// Gives a daemon with fewer clusters the time to probe a free cluster and take it.
     private static final Duration TAKE_DELAY = Duration.ofSeconds(3);
+
+    /// Gives a daemon that can do the work the time to take a free cluster first.
+    private static final Duration UNFIT_TAKE_DELAY = Duration.ofSeconds(6);
+
+    /// The conditions that may be caused by the machine of a cluster's daemon.
+    private static final Set<Type> FAILURES =
+            Set.of(
+                    Type.NOT_MONITORED,
+                    Type.UNREACHABLE,
+                    Type.QUORUM_LOST,
+                    Type.SSH_UNREACHABLE,
+                    Type.STORE_UNREACHABLE,
+                    Type.ARCHIVE_FAILING);
+
+    /// A condition outlasts its cause by some seconds.
+    private static final Duration FAILURE_DELAY = Duration.ofSeconds(15);
+
+    /// How long a daemon that gave up a failing cluster asks for none. Probes miss some causes,
+    /// such as a full disk.
+    private static final Duration FAILURE_BACKOFF = Duration.ofMinutes(10);
 
     private static final Duration BALANCE_PROBE_AGE = Duration.ofMinutes(1);
 
@@ -53,7 +77,13 @@ public final class ClusterLocks {
     /// The clusters that this daemon has given up and that no daemon has taken since.
     private final Set<String> released = ConcurrentHashMap.newKeySet();
 
-    private final AtomicBoolean claiming = new AtomicBoolean();
+    /// The clusters that this daemon has asked for, and takes even if it has its share.
+    private final Set<String> claimed = new HashSet<>();
+
+    private final AtomicInteger claims = new AtomicInteger();
+    private Map<String, Long> failingSince = Map.of();
+    private long yieldedFailingAt = System.nanoTime() - FAILURE_BACKOFF.toNanos();
+    private int daemons;
     private int share;
 
     private record Owned(StoredClusterState state, String uid, HeldLock lock) {}
@@ -76,7 +106,7 @@ public final class ClusterLocks {
     /// Computes this daemon's share, and asks for a cluster if another daemon has too many.
     public void count(List<String> names) throws IOException {
         freeSince.keySet().retainAll(names);
-        var claimWasOpen = claiming.get();
+        var claimWasOpen = claims.get() > 0;
         var others = new HashMap<String, List<StoredClusterState>>();
         for (var name : names) {
             var state = directory.clusterDirectory(name);
@@ -89,32 +119,68 @@ public final class ClusterLocks {
             }
         }
         int taken = owned.size() + others.values().stream().mapToInt(List::size).sum();
-        share = Math.ceilDiv(taken + freeSince.size(), Math.max(1, directory.daemons().size()));
-        var most = others.values().stream().max(Comparator.comparingInt(List::size));
+        daemons = Math.max(1, directory.daemons().size());
+        share = Math.ceilDiv(taken + freeSince.size(), daemons);
+        var failing = failing(others.values().stream().flatMap(List::stream).toList());
         // A cluster that has just become free may be the one that this daemon asked for.
-        var settled = freeSince.values().stream().allMatch(ClusterLocks::delayHasPassed);
-        if (settled
-                && !claimWasOpen
-                && available()
-                && most.orElse(List.of()).size() > owned.size() + 1) {
-            claimOne(most.orElseThrow());
+        var settled = freeSince.values().stream().allMatch(since -> hasPassed(TAKE_DELAY, since));
+        if (!settled
+                || claimWasOpen
+                || !available()
+                || !hasPassed(FAILURE_BACKOFF, yieldedFailingAt)) {
+            return;
+        }
+        for (var state : failing) {
+            if (probes.fit(state, RemoteProbes.FRESH).orElse(false) && unlocked(state)) {
+                claimInBackground(state);
+            }
+        }
+        var most =
+                others.values().stream().max(Comparator.comparingInt(List::size)).orElse(List.of());
+        if (claims.get() == 0 && most.size() > owned.size() + 1) {
+            balance(most);
         }
     }
 
-    private void claimOne(List<StoredClusterState> clusters) throws IOException {
+    /// Returns the clusters whose daemon has reported for a while that it cannot do their work.
+    private List<StoredClusterState> failing(List<StoredClusterState> clusters) throws IOException {
+        var failing = new ArrayList<StoredClusterState>();
+        var since = new HashMap<String, Long>();
         for (var state : clusters) {
-            if (claiming.get()) {
-                return;
-            }
-            var reachable = reachable(state, BALANCE_PROBE_AGE);
-            if (reachable.isEmpty()) {
-                return;
-            }
-            if (reachable.get() && idle(state)) {
-                claiming.set(true);
-                Thread.ofVirtual().name("claim").start(() -> claim(state));
+            if (reportsFailure(state)) {
+                long first = failingSince.getOrDefault(state.name(), System.nanoTime());
+                since.put(state.name(), first);
+                if (hasPassed(FAILURE_DELAY, first)) {
+                    failing.add(state);
+                }
             }
         }
+        failingSince = since;
+        return failing;
+    }
+
+    private static boolean reportsFailure(StoredClusterState state) throws IOException {
+        return ActiveConditions.read(state).stream()
+                .anyMatch(each -> FAILURES.contains(each.type()));
+    }
+
+    private void balance(List<StoredClusterState> clusters) throws IOException {
+        for (var state : clusters) {
+            var fit = probes.fit(state, BALANCE_PROBE_AGE);
+            if (fit.isEmpty()) {
+                return;
+            }
+            if (fit.get() && unlocked(state) && state.journal().open().isEmpty()) {
+                claimInBackground(state);
+                return;
+            }
+        }
+    }
+
+    private void claimInBackground(StoredClusterState state) {
+        claims.incrementAndGet();
+        claimed.add(state.name());
+        Thread.ofVirtual().name("claim").start(() -> claim(state));
     }
 
     /// Only frees the cluster, because a lock from a claim would not yield to the next claim.
@@ -126,22 +192,28 @@ public final class ClusterLocks {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } finally {
-            claiming.set(false);
+            claims.decrementAndGet();
         }
     }
 
     /// Decides about one cluster, and takes its lock if this daemon is to monitor it.
-    public Assignment assign(StoredClusterState state) throws IOException {
+    ///
+    /// @param ready whether this daemon can start another cluster now
+    public Assignment assign(StoredClusterState state, boolean ready) throws IOException {
         var name = state.name();
         var record = state.record();
         var since = freeSince.remove(name);
         var mine = owned.get(name);
         if (mine != null) {
+            var yields = state.locks().claimant(Role.LEADER).isPresent() && unlocked(state);
+            if (yields && reportsFailure(state)) {
+                yieldedFailingAt = System.nanoTime();
+            }
             var keep =
                     record.state() != State.DESTROYED
                             && record.uid().equals(mine.uid())
                             && holds(mine)
-                            && !(state.locks().claimant(Role.LEADER).isPresent() && idle(state));
+                            && !yields;
             return keep ? Assignment.MONITOR : Assignment.RELEASE;
         }
         if (record.state() == State.DESTROYED) {
@@ -156,10 +228,17 @@ public final class ClusterLocks {
         }
         long free = since == null ? System.nanoTime() : since;
         freeSince.put(name, free);
-        var due = (owned.size() < share && !released.contains(name)) || delayHasPassed(free);
+        var wanted = claimed.contains(name) || (owned.size() < share && !released.contains(name));
+        // With many free clusters, a result can wait for longer than it is fresh.
+        var probeAge = RemoteProbes.FRESH.plusNanos(System.nanoTime() - free);
+        var fit = daemons == 1 || probes.fit(state, probeAge).orElse(false);
+        var due = fit ? wanted || hasPassed(TAKE_DELAY, free) : hasPassed(UNFIT_TAKE_DELAY, free);
         // A claim that is still waiting would make the new holder yield at once.
-        var claimed = state.locks().claimant(Role.LEADER).isPresent();
-        if (reachable(state, RemoteProbes.FRESH).orElse(false) && due && !claimed && available()) {
+        if (reachable(state, probeAge)
+                && due
+                && ready
+                && state.locks().claimant(Role.LEADER).isEmpty()
+                && available()) {
             return take(state, record.uid());
         }
         return Assignment.NO_DAEMON;
@@ -170,6 +249,7 @@ public final class ClusterLocks {
             var lock = state.locks().takeYielding(Role.LEADER, COMMAND, USER);
             owned.put(state.name(), new Owned(state, uid, lock));
             freeSince.remove(state.name());
+            claimed.remove(state.name());
             released.remove(state.name());
             LOG.atInfo().addKeyValue("cluster", state.name()).log("monitoring the cluster");
             return Assignment.MONITOR;
@@ -182,39 +262,36 @@ public final class ClusterLocks {
         }
     }
 
-    private static boolean delayHasPassed(long since) {
-        return System.nanoTime() - since > TAKE_DELAY.toNanos();
+    private static boolean hasPassed(Duration delay, long since) {
+        return System.nanoTime() - since > delay.toNanos();
     }
 
     private boolean available() {
         return directory.stateStore().problem().isEmpty();
     }
 
-    /// Returns empty until a probe has finished. A managed cluster needs a daemon most when it is
-    /// down, and its credentials are in the state, so it is not probed.
-    private Optional<Boolean> reachable(StoredClusterState state, Duration maxAge)
-            throws IOException {
-        return state.record().external()
-                ? probes.last(state.name(), maxAge)
-                        .filter(result -> result.newerThan(maxAge))
-                        .map(result -> result.problem().isEmpty())
-                : Optional.of(true);
+    /// A managed cluster needs a daemon most when it is down, and its credentials are in the state.
+    private boolean reachable(StoredClusterState state, Duration maxAge) throws IOException {
+        return !state.record().external()
+                || probes.recent(state.name(), maxAge)
+                        .filter(result -> result.problem().isEmpty())
+                        .isPresent();
     }
 
     /// Returns why this daemon cannot take a cluster that has no daemon.
     public Optional<String> obstacle(StoredClusterState state) throws IOException {
         return state.record().external()
-                ? probes.last(state.name(), RemoteProbes.FRESH).flatMap(Result::problem)
+                ? probes.recent(state.name(), BALANCE_PROBE_AGE).flatMap(Result::problem)
                 : Optional.empty();
     }
 
-    private static boolean idle(StoredClusterState state) throws IOException {
+    private static boolean unlocked(StoredClusterState state) throws IOException {
         for (var role : List.of(Role.OPERATION, Role.BACKUP, Role.VERIFY)) {
             if (state.locks().holder(role).isPresent()) {
                 return false;
             }
         }
-        return state.journal().open().isEmpty();
+        return true;
     }
 
     private static boolean holds(Owned cluster) throws IOException {
@@ -228,6 +305,11 @@ public final class ClusterLocks {
         if (mine == null || !holds(mine)) {
             throw LockManager.lockLost();
         }
+    }
+
+    /// Checks the lock in the store itself. The cache is stale after this process was paused.
+    public void confirm(String cluster) throws IOException {
+        Optional.ofNullable(owned.get(cluster)).orElseThrow(LockManager::lockLost).lock().check();
     }
 
     /// Returns the clusters whose locks are open, even if they are lost.

@@ -1,10 +1,14 @@
 package dev.quorate.app.automation;
 
 import dev.quorate.app.Errors;
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.LiveStatus.Probe;
+import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -13,6 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 
 /// Probes, on request and in the background, the clusters that this daemon does not monitor.
 public final class RemoteProbes {
@@ -21,10 +28,18 @@ public final class RemoteProbes {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+    /// Each probe needs a TLS handshake. Hundreds at once would all time out, and be repeated
+    /// forever.
+    private static final int CONCURRENCY = 8;
+
+    private final Semaphore running = new Semaphore(CONCURRENCY, true);
     private final StateDirectory directory;
     private final InstantSource clock;
     private final Map<String, Result> results = new ConcurrentHashMap<>();
     private final Set<String> inProgress = ConcurrentHashMap.newKeySet();
+    private final Map<String, StoreProbe> stores = new ConcurrentHashMap<>();
+
+    private record StoreProbe(Future<Boolean> result, long nanos) {}
 
     /// @param problem why this machine cannot use the cluster
     public record Result(Optional<Probe> probe, Optional<String> problem, long nanos) {
@@ -47,6 +62,58 @@ public final class RemoteProbes {
         return last;
     }
 
+    /// As [#last], but returns no result that is too old, and repeats a failed probe sooner.
+    Optional<Result> recent(String cluster, Duration maxAge) {
+        var failed = Optional.ofNullable(results.get(cluster)).flatMap(Result::problem).isPresent();
+        return last(cluster, failed ? FRESH : maxAge).filter(result -> result.newerThan(maxAge));
+    }
+
+    /// Returns whether this machine reaches a quorum, the hosts of the running members and the
+    /// backup store; empty until recent probes have finished.
+    Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException {
+        var external = state.record().external();
+        var members =
+                recent(state.name(), maxAge)
+                        .map(result ->
+                                result.probe()
+                                        .filter(probe -> usable(probe.view(), external))
+                                        .isPresent());
+        if (!members.orElse(false)) {
+            return members;
+        }
+        var store = stores.get(state.name());
+        if (store == null
+                || (store.result().isDone()
+                        && System.nanoTime() - store.nanos() > maxAge.toNanos())) {
+            var probe = new FutureTask<>(() -> seesBackups(state));
+            stores.put(state.name(), new StoreProbe(probe, System.nanoTime()));
+            Thread.ofVirtual().name("store-probe-" + state.name()).start(probe);
+            return Optional.empty();
+        }
+        return store.result().isDone()
+                ? Optional.of(
+                        store.result().state() == Future.State.SUCCESS
+                                && store.result().resultNow())
+                : Optional.empty();
+    }
+
+    /// Requires the cluster's own backups, because a file system that is not mounted looks like an
+    /// empty store.
+    private boolean seesBackups(StoredClusterState state) throws IOException {
+        try (var cluster = Cluster.open(directory, state, clock);
+                var store = ClusterStore.open(directory, cluster)) {
+            return ArchivingService.ownsRepository(cluster, store)
+                    || LatestBackup.read(state).isEmpty();
+        }
+    }
+
+    private static boolean usable(ClusterView view, boolean external) {
+        return view.quorum().held()
+                && (external
+                        || view.hosts().stream()
+                                .allMatch(host -> host.reachable() || host.answered().isEmpty()));
+    }
+
     private void refresh(String name) {
         try {
             results.put(name, probe(name));
@@ -62,6 +129,7 @@ public final class RemoteProbes {
 
     /// A member responds only if the credential files are readable.
     private Result probe(String name) throws IOException, InterruptedException {
+        running.acquire();
         try (var cluster = Cluster.open(directory, directory.clusterDirectory(name), clock)) {
             var view = cluster.observeForStatus(TIMEOUT);
             var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
@@ -71,6 +139,8 @@ public final class RemoteProbes {
                             ? Optional.of("no member is responding" + view.endpointProblem())
                             : Optional.empty(),
                     System.nanoTime());
+        } finally {
+            running.release();
         }
     }
 }

@@ -80,7 +80,7 @@ public record ArchiveService(AppContext app, BackupScope scope) {
             var cluster = scope.cluster().get();
             archiver = ArchiverHeartbeat.read(cluster.state()).map(beat -> archiver(beat, now));
             view = Optional.of(cluster.observe(PROBE_TIMEOUT));
-            spool = SpoolState.of(cluster.state());
+            spool = SpoolState.ofAnyMachine(cluster.state());
         }
         var following =
                 scope.isConfiguredStore()

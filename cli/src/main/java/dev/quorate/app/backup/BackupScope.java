@@ -149,7 +149,7 @@ public record BackupScope(
                 "cluster \"%s\" not found in %s%s"
                         .formatted(
                                 name,
-                                stateDirectory.root(),
+                                stateDirectory.stateStore().location(""),
                                 given.map(address -> " or in " + address).orElse("")),
                 "Nothing was changed.",
                 given.isPresent()

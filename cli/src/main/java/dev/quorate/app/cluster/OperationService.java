@@ -72,7 +72,8 @@ public record OperationService(AppContext app) {
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.NO_SUCH_OPERATION,
-                    "operation \"%s\" not found in %s".formatted(id, app.stateRoot()),
+                    "operation \"%s\" not found in %s"
+                            .formatted(id, app.stateDirectory().stateStore().location("")),
                     "Nothing was changed.",
                     "quorate ops list --all");
         }

@@ -124,6 +124,7 @@ public final class InPlaceService implements Closeable {
     public InPlaceService(
             AppContext app, Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
+        app.stateDirectory().sharing().requireStoppable(cluster.spec());
         new ChangeService(app).awaitReady(cluster, options.timeouts().lock(), progress);
         this.app = app;
         this.cluster = cluster;
@@ -381,10 +382,10 @@ public final class InPlaceService implements Closeable {
                     "Another source has %s more. Without --from, that one is used."
                             .formatted(Text.count(best - revision, "revision")));
         }
-        int spooled = SpoolState.of(cluster.state()).segments();
+        int spooled = SpoolState.ofAnyMachine(cluster.state()).segments();
         if (spooled > 0 && cluster.daemon().isEmpty()) {
             notes.add(
-                    "The backups lack %s on this machine, which may be newer. To upload them first, run: quorate daemon run"
+                    "The backups lack %s on the daemon's machine, which may be newer. To upload them first, run there: quorate daemon run"
                             .formatted(Text.count(spooled, "archive segment")));
         }
         if (!(point.target() instanceof RestoreTarget.File)) {

@@ -103,7 +103,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
             throws IOException {
         return scope.cluster().isEmpty() || live.filter(LiveRevision::certain).isPresent()
                 ? 0
-                : SpoolState.of(scope.cluster().get().state()).segments();
+                : SpoolState.ofAnyMachine(scope.cluster().get().state()).segments();
     }
 
     /// Queries the cluster's revision; empty if the cluster is not active or is managed elsewhere.

@@ -70,7 +70,9 @@ final class Runbook {
                                                 spec.version(),
                                                 Text.count(spec.members(), "voter"),
                                                 spec.members() / 2 + 1)),
-                "| State directory | `%s` |".formatted(facts.stateRoot()),
+                facts.sharedState()
+                        .map("| Shared state | `%s` |"::formatted)
+                        .orElse("| State directory | `%s` |".formatted(facts.stateRoot())),
                 "| Backup store | `%s`, folder `%s` |".formatted(store(), name),
                 "| Signing key | `%s` |".formatted(facts.fingerprint()),
                 "| Latest backup | %s |".formatted(newest()),
@@ -223,17 +225,10 @@ final class Runbook {
                         commands.cluster("cluster status"),
                         "rm " + OwnerProcedure.SNAPSHOT));
         localStoreWarning();
-        text(
-                "",
-                "## The manager is lost",
-                "",
+        text("", "## The manager is lost", "");
+        recoverState(
                 "The cluster is not affected, but it is no longer backed up. Existing backups can be restored as shown above. New backups in the same folder need the signing key from `%s`. If you have a copy of that directory, put it at the same path, then check:"
-                        .formatted(facts.stateRoot()),
-                "");
-        checkManager();
-        if (!facts.spec().backup().escrow().isEmpty()) {
-            escrow();
-        }
+                        .formatted(facts.stateRoot()));
         text(
                 "",
                 "If the state directory cannot be recovered, adopt the cluster again with another"
@@ -381,14 +376,9 @@ final class Runbook {
                         + " the state directory for each connection.",
                     "");
         }
-        text(
+        recoverState(
                 "The state directory `%s` holds the CAs, the signing key and the journal, which are required to manage the cluster. Restore it promptly. If you have a copy, put it at the same path with the same owner, then check:"
-                        .formatted(facts.stateRoot()),
-                "");
-        checkManager();
-        if (!facts.spec().backup().escrow().isEmpty()) {
-            escrow();
-        }
+                        .formatted(facts.stateRoot()));
         text(
                 "",
                 "If the state directory cannot be recovered, restore into a new cluster from the"
@@ -400,11 +390,28 @@ final class Runbook {
         localStoreWarning();
     }
 
+    /// @param directoryText the instructions for a state that is not shared
+    private void recoverState(String directoryText) {
+        text(
+                facts.sharedState()
+                        .map(url ->
+                                "The keys and the journal are in the state at `%s`. Any machine can take over with `QUORATE_STATE`, the client certificate, and the age identity in `QUORATE_STATE_IDENTITY`. If the state cluster is lost, stop every daemon and restore that cluster from its own backup. Then check:"
+                                        .formatted(url))
+                        .orElse(directoryText),
+                "");
+        checkManager();
+        if (!facts.spec().backup().escrow().isEmpty()) {
+            escrow();
+        }
+    }
+
     private void checkManager() {
         shell(commands.cluster("cluster status"), "quorate ops list");
     }
 
     private void escrow() {
+        // The directory of a shared state has only copies, and cannot become a state itself.
+        var home = facts.stateRoot() + (facts.sharedState().isPresent() ? "-recovered" : "");
         text(
                 "",
                 "If you have no copy, use the escrow file `%s/%s/escrow.age`. Download it with any client for the backup store. You also need `recovery.txt`, the identity of one of these recipients: %s. Anyone with write access to the store could replace the file, so this script unpacks it only if its signing key matches the fingerprint above:"
@@ -415,12 +422,21 @@ final class Runbook {
                 "age -d -i recovery.txt escrow.age | tar xO pki/signer/key.pem |",
                 "    openssl pkey -pubout -outform DER | openssl dgst -sha256 -binary | base64 |",
                 "    grep -F '%s' &&".formatted(facts.fingerprint().replaceFirst("^SHA256:", "")),
-                "mkdir -p -m 700 %s/clusters/%s &&".formatted(facts.stateRoot(), name),
+                "mkdir -p -m 700 %s/clusters/%s &&".formatted(home, name),
                 "age -d -i recovery.txt escrow.age | tar x -C %s/clusters/%s"
-                        .formatted(facts.stateRoot(), name),
-                "```",
-                "");
+                        .formatted(home, name));
+        facts.sharedState().ifPresent(_ -> text("export QUORATE_STATE= QUORATE_HOME=" + home));
+        text("```", "");
         checkManager();
+        facts.sharedState()
+                .ifPresent(url -> {
+                    text(
+                            "",
+                            "After you have unpacked the escrow of every cluster, share the state"
+                                    + " again:",
+                            "");
+                    shell("quorate state migrate --to %s-recovered".formatted(url));
+                });
     }
 
     private void everythingLost() {

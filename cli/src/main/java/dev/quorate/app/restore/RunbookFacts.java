@@ -16,6 +16,7 @@ import java.util.Optional;
 ///
 /// @param members the member names
 /// @param known the members of an external cluster as last observed
+/// @param sharedState the URL of the state, unless it is in the state directory
 /// @param storeArguments options for every command, if the backup store is not the one in the spec
 /// @param fingerprint identifies the key that signs the backups
 record RunbookFacts(
@@ -23,6 +24,7 @@ record RunbookFacts(
         List<String> members,
         KnownMembers known,
         Path stateRoot,
+        Optional<String> sharedState,
         List<String> storeArguments,
         String fingerprint,
         Backups backups,

@@ -13,6 +13,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.StateStore;
 
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,9 @@ public record RunbookService(AppContext app) {
                             members,
                             cluster.knownMembers(),
                             app.stateDirectory().root(),
+                            Optional.of(cluster.state().store())
+                                    .filter(StateStore::shared)
+                                    .map(state -> state.location("")),
                             storeArguments,
                             key.fingerprint(),
                             backups,

@@ -221,7 +221,9 @@ public record StatusService(AppContext app) {
                             new DaemonStatus.Entry(
                                     name,
                                     owner,
-                                    state.reconcileStatus().map(DaemonDecision::of),
+                                    state.reconcileStatus()
+                                            .filter(_ -> owner.isPresent() || daemons.isEmpty())
+                                            .map(DaemonDecision::of),
                                     owner.isPresent() ? ActiveConditions.read(state) : List.of()));
                 }
             } catch (OperatorException | IOException e) {

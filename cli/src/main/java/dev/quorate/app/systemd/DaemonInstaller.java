@@ -96,7 +96,10 @@ public record DaemonInstaller(AppContext app) {
                 root,
                 clusters,
                 UnitFiles.CREDENTIALS,
-                copyCredentials && usesS3 ? List.copyOf(awsVariables().keySet()) : List.of(),
+                // Another machine may add a cluster to a shared state at any time.
+                copyCredentials && (usesS3 || app.stateDirectory().stateStore().shared())
+                        ? List.copyOf(awsVariables().keySet())
+                        : List.of(),
                 UnitFiles.unit(user, environment, command));
     }
 

@@ -81,7 +81,14 @@ public final class DaemonStatusCommand extends BaseCommand {
                         status.running() ? List.of() : List.of(ServiceStatus.START_DAEMON));
         for (var cluster : status.clusters()) {
             if (cluster.decision().isEmpty()) {
-                table.row(cluster.name(), "none yet", "", "", "");
+                table.row(
+                        cluster.name(),
+                        status.running() && status.shared() && cluster.daemon().isEmpty()
+                                ? "not monitored"
+                                : "none yet",
+                        "",
+                        "",
+                        "");
             }
             for (var decision : cluster.decision().stream().flatMap(DaemonDecision::all).toList()) {
                 table.row(

@@ -58,6 +58,9 @@ public final class ClusterCollector implements ReconcileListener {
 
     private static final Duration PROBE_MAX_AGE = Duration.ofMinutes(1);
 
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(3);
+
+    private final long created = System.nanoTime();
     private final StoredClusterState state;
     private final InstantSource clock;
     private final DurationHistogram probeDurations = new DurationHistogram();
@@ -192,6 +195,13 @@ public final class ClusterCollector implements ReconcileListener {
 
     synchronized Optional<String> failure() {
         return failure;
+    }
+
+    /// Returns whether the first probes of the cluster and its backup store are still expected to
+    /// finish.
+    public synchronized boolean starting() {
+        return (!probed() || store.isEmpty())
+                && System.nanoTime() - created < START_TIMEOUT.toNanos();
     }
 
     synchronized boolean probed() {

@@ -33,7 +33,6 @@ import dev.quorate.manager.plan.model.RollbackDetector;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -85,15 +84,14 @@ public final class Cluster implements AutoCloseable {
         this.etcd = ports.etcd();
         this.hosts = hosts;
         this.clock = ports.clock();
-        var known =
-                new SpecCache(state, () -> readSpec(stateDirectory, state, external.isPresent()));
+
         this.context =
                 new ClusterContext(
                         state,
                         new ClusterContext.Subject() {
                             @Override
                             public ClusterSpec spec() throws IOException {
-                                var spec = known.read();
+                                var spec = readSpec(stateDirectory, state, external.isPresent());
                                 state.refreshFiles(spec);
                                 return spec;
                             }
@@ -125,8 +123,9 @@ public final class Cluster implements AutoCloseable {
     /// Refuses a spec file that was edited to change the mode, so that Quorate never takes over an
     /// external cluster.
     private static ClusterSpec readSpec(
-            StateDirectory directory, StoredClusterState state, boolean external) {
-        var spec = new SpecReader(directory.store()).readStored(state.specFile()).orThrow();
+            StateDirectory directory, StoredClusterState state, boolean external)
+            throws IOException {
+        var spec = directory.spec(state);
         if (spec.external().isPresent() != external) {
             throw new OperatorException(
                     Failure.REFUSED,

@@ -67,7 +67,9 @@ public final class ClusterRegistry {
                                         Failure.NOT_FOUND,
                                         ErrorCode.NO_SUCH_CLUSTER,
                                         "cluster \"%s\" not found in %s"
-                                                .formatted(name, stateDirectory.root()),
+                                                .formatted(
+                                                        name,
+                                                        stateDirectory.stateStore().location("")),
                                         "Nothing was changed.",
                                         "quorate cluster list"));
         return Cluster.open(stateDirectory, known, clock);

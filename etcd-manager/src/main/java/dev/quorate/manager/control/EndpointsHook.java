@@ -2,6 +2,7 @@ package dev.quorate.manager.control;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Decision;
@@ -13,6 +14,7 @@ import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,9 +41,9 @@ public record EndpointsHook(
 
     /// The outcome of the last run.
     ///
+    /// @param command the SHA-256 of the command, whose arguments may be secret
     /// @param accepted empty during a run and after a failure, when the clients' state is unknown
-    record LastRun(
-            int format, List<String> command, List<String> accepted, Optional<Failed> failed) {}
+    record LastRun(int format, String command, List<String> accepted, Optional<Failed> failed) {}
 
     /// A series of failed runs.
     ///
@@ -143,14 +145,14 @@ public record EndpointsHook(
         var before = lastRun(state, command).flatMap(LastRun::failed);
         var file = file(state);
         // If this process is killed, the hook may already have changed the clients.
-        file.write(new LastRun(1, command, List.of(), before));
+        file.write(new LastRun(1, digest(command), List.of(), before));
         var problem = execute(endpoints);
         var now = clock.instant();
         var since = before.map(Failed::since).orElse(now);
         file.write(
                 new LastRun(
                         1,
-                        command,
+                        digest(command),
                         problem.isEmpty() ? endpoints : List.of(),
                         problem.map(message -> new Failed(message, since, now))));
         listener.hookRan(endpoints, problem);
@@ -179,7 +181,13 @@ public record EndpointsHook(
 
     private static Optional<LastRun> lastRun(StoredClusterState state, List<String> command)
             throws IOException {
-        return file(state).readIfValid().filter(run -> run.command().equals(command));
+        return file(state).readIfValid().filter(run -> run.command().equals(digest(command)));
+    }
+
+    private static String digest(List<String> command) {
+        var digest = Sha256.newDigest();
+        digest.update(String.join("\0", command).getBytes(StandardCharsets.UTF_8));
+        return Sha256.of(digest).hex();
     }
 
     private static StateRecord<LastRun> file(StoredClusterState state) {

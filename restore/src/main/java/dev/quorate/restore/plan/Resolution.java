@@ -33,7 +33,7 @@ public sealed interface Resolution {
                     code,
                     waiting == 0
                             ? problem
-                            : "%s; %s not been uploaded from this machine yet"
+                            : "%s; %s not been uploaded from the daemon's machine yet"
                                     .formatted(
                                             problem,
                                             Text.count(

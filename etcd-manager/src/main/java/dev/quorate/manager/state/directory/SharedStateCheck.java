@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateStore;
 
@@ -16,6 +15,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Refuses specs that are unsafe if managers on several machines share the state. Any spec is safe
 /// in a store that is not shared.
@@ -28,7 +28,7 @@ public record SharedStateCheck(Path root, StateStore store) {
             return;
         }
         for (var host : spec.accessibleHosts()) {
-            if (spec.external().isEmpty() && servesState(host)) {
+            if (spec.external().isEmpty() && servesState(URI.create(host.clientUrl()))) {
                 throw unsafe(
                         spec,
                         "host %s serves that state, so the cluster could not be repaired when it is down"
@@ -55,6 +55,25 @@ public record SharedStateCheck(Path root, StateStore store) {
         }
     }
 
+    /// Refuses to stop the members of an external cluster that holds the state, because the
+    /// operation could then neither continue nor be undone.
+    public void requireStoppable(ClusterSpec spec) {
+        var members =
+                Stream.concat(
+                        spec.external().stream().flatMap(external -> external.endpoints().stream()),
+                        spec.accessibleHosts().stream().map(host -> URI.create(host.clientUrl())));
+        if (members.anyMatch(this::servesState)) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.STATE_SHARING_UNSAFE,
+                    "cannot stop cluster \"%s\": it serves the state at %s"
+                            .formatted(spec.name(), store.location("")),
+                    "Nothing was changed.",
+                    "quorate state migrate --to file://%s  # after stopping every daemon\nquorate restore run -c %s --latest --to-file %s.db  # or restore it by hand"
+                            .formatted(root, spec.name(), spec.name()));
+        }
+    }
+
     /// Returns a warning if the spec is safe only under a condition that cannot be checked here.
     public Optional<String> warning(ClusterSpec spec) {
         return directory(spec)
@@ -70,8 +89,7 @@ public record SharedStateCheck(Path root, StateStore store) {
                 : Optional.empty();
     }
 
-    private boolean servesState(HostSpec host) {
-        var member = URI.create(host.clientUrl());
+    private boolean servesState(URI member) {
         return store.endpoints().stream()
                 .filter(endpoint -> endpoint.getPort() == member.getPort())
                 .anyMatch(endpoint -> !Collections.disjoint(names(endpoint), names(member)));

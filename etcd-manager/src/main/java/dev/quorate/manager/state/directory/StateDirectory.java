@@ -2,12 +2,15 @@ package dev.quorate.manager.state.directory;
 
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.ManagerIdentity;
 import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStamp;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.file.FileStateStore;
 
@@ -18,8 +21,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// The manager's state: a [StateStore] for what managers share, and `$QUORATE_HOME` for the files
 /// of this machine. By default, the store is the same directory.
@@ -36,6 +41,11 @@ public final class StateDirectory {
 
     private final Path root;
     private final StateStore store;
+
+    /// The daemon opens a cluster for each task, and parsing its spec would take most of that time.
+    private final Map<Path, ParsedSpec> specs = new ConcurrentHashMap<>();
+
+    private record ParsedSpec(StateStamp stamp, ClusterSpec spec) {}
 
     /// Empty until the state is created, then cached.
     private volatile Optional<ManagerIdentity> identity;
@@ -209,6 +219,23 @@ public final class StateDirectory {
                 .filter(StoredClusterState::exists);
     }
 
+    /// Returns a cluster's spec as it is stored.
+    ///
+    /// @throws OperatorException if it is missing or invalid
+    public ClusterSpec spec(StoredClusterState cluster) throws IOException {
+        // Take the stamp before reading, so that a concurrent write invalidates the cache.
+        var stamp = cluster.specStamp();
+        var known = specs.get(cluster.directory());
+        if (known == null || !known.stamp().equals(stamp)) {
+            known =
+                    new ParsedSpec(
+                            stamp,
+                            new SpecReader(store()).readStored(cluster.specFile()).orThrow());
+            specs.put(cluster.directory(), known);
+        }
+        return known.spec();
+    }
+
     /// Returns the state of a cluster that may not exist yet.
     ///
     /// @param name a valid cluster name
@@ -241,6 +268,24 @@ public final class StateDirectory {
             DurableFiles.rename(root.resolve(from), root.resolve(to));
         }
         return root.resolve(to);
+    }
+
+    /// Moves this machine's spool to its retired cluster if another machine has reused the name.
+    /// The new cluster would delete those segments, because it cannot verify their signatures.
+    public synchronized void retireForeignSpool(StoredClusterState cluster) throws IOException {
+        var marker = cluster.directory().resolve("uid");
+        var uid = cluster.record().uid();
+        var owner = Files.exists(marker) ? Files.readString(marker) : "";
+        if (!store.shared() || owner.equals(uid)) {
+            return;
+        }
+        var spool = cluster.directory().resolve("spool");
+        if (!owner.isEmpty() && Files.exists(spool)) {
+            var retired = root.resolve(RETIRED).resolve(owner).resolve(cluster.name());
+            DurableFiles.rename(spool, DurableFiles.directory(retired).resolve("spool"));
+        }
+        DurableFiles.directory(cluster.directory());
+        DurableFiles.replace(marker, uid.getBytes(StandardCharsets.UTF_8));
     }
 
     /// Returns the destroyed clusters whose name has been reused.

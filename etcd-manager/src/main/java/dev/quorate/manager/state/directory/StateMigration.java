@@ -132,6 +132,14 @@ public record StateMigration(StateDirectory source, String from, StateDirectory 
         identity(target).write(identity.arrivingFrom(Optional.empty()));
     }
 
+    /// Makes the specs and keys that remain in a former state directory copies of the shared ones.
+    /// They are then deleted with their cluster, so that a new cluster of that name gets new keys.
+    public static void replaceWithCopies(StateDirectory shared) throws IOException {
+        for (var key : clusters(shared)) {
+            var _ = StateContent.ofCluster(shared.stateStore(), key);
+        }
+    }
+
     private void copy(Opener opener) throws IOException {
         var parts = new ArrayList<Part>(List.of(StateContent::ofManager));
         var clusters = clusters(source);

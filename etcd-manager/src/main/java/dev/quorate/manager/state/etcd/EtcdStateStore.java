@@ -71,7 +71,12 @@ public final class EtcdStateStore implements StateStore {
         this.cipher = cipher;
         this.session = new StateSession(settings);
         this.locks = new LeaseLocks(session, this::flush);
-        this.copies = new FileCopies(root, cipher, () -> id);
+        this.copies =
+                new FileCopies(
+                        root,
+                        cipher,
+                        () -> id,
+                        key -> latest(key).map(Entry::modRevision).orElse(0L));
     }
 
     /// Connects and checks the settings. It writes nothing.
@@ -373,18 +378,18 @@ public final class EtcdStateStore implements StateStore {
             if (!isChanging(key) && !copies.isCurrent(key, read(key))) {
                 initialize();
                 try (var _ = copies.lock(key)) {
-                    // Another process may have made a copy that is newer than this one's cache.
-                    copies.update(
-                            key,
-                            problem().isPresent()
-                                    ? read(key)
-                                    : session.readLatest(DATA + key).map(Entry::value));
+                    copies.update(key, latest(key).map(Entry::value));
                 }
             }
             return copies.path(key);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
+    }
+
+    /// Reads an archive. Another process may have made a copy that is newer than this one's cache.
+    private Optional<Entry> latest(String key) {
+        return problem().isPresent() ? session.read(DATA + key) : session.readLatest(DATA + key);
     }
 
     private boolean isChanging(String key) {

@@ -6,6 +6,9 @@ import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.state.StateStamp;
 import dev.quorate.manager.state.StateStore;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -22,18 +25,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /// The copies on this machine of the files that etcd holds as encrypted archives.
 ///
 /// The processes of a machine share the copies. For each copy, a marker names the archive that it
 /// was made from, and a file lock excludes other updates.
 final class FileCopies {
+    private static final Logger LOG = LoggerFactory.getLogger(FileCopies.class);
+
     /// Marks a copy that may differ from every archive.
     private static final String CHANGING = "changing";
 
     private final Path root;
     private final StateCipher cipher;
     private final Supplier<String> storeId;
+    private final ToLongFunction<String> revisions;
 
     /// The entries of a file or a directory tree, parents first.
     record Archive(int format, List<Item> items) {}
@@ -49,7 +56,13 @@ final class FileCopies {
         void store(Optional<byte[]> archive) throws IOException;
     }
 
-    FileCopies(Path root, StateCipher cipher, Supplier<String> storeId) {
+    /// @param revisions returns the revision at which a key's archive was stored
+    FileCopies(
+            Path root,
+            StateCipher cipher,
+            Supplier<String> storeId,
+            ToLongFunction<String> revisions) {
+        this.revisions = revisions;
         this.root = root;
         this.cipher = cipher;
         this.storeId = storeId;
@@ -96,10 +109,34 @@ final class FileCopies {
     /// Makes the copy match an archive. The caller holds [#lock].
     void update(String key, Optional<byte[]> archive) throws IOException {
         if (!isCurrent(key, archive)) {
+            if (archive.isPresent()) {
+                quarantineIfNewer(key);
+            }
             mark(key, CHANGING);
             unpack(path(key), items(archive));
             mark(key, archive);
         }
+    }
+
+    /// Saves a copy that is newer than the state, which was then restored from a backup. It may
+    /// have the only keys that the members trust.
+    private void quarantineIfNewer(String key) throws IOException {
+        var file = revisionFile(key);
+        long copied = Files.exists(file) ? Long.parseLong(Files.readString(file)) : 0;
+        if (copied > revisions.applyAsLong(key)) {
+            var quarantine = root.resolve("quarantine").resolve("revision-" + copied).resolve(key);
+            if (!Files.exists(quarantine)) {
+                unpack(quarantine, pack(path(key)));
+            }
+            LOG.warn(
+                    "the state has an older {} than this machine; the newer one is saved in {}",
+                    key,
+                    quarantine);
+        }
+    }
+
+    private Path revisionFile(String key) {
+        return Path.of(marker(key) + ".revision");
     }
 
     /// Changes the copy and uploads it. After a failure, the copy is as before. The caller holds
@@ -137,6 +174,9 @@ final class FileCopies {
 
     private void mark(String key, Optional<byte[]> archive) throws IOException {
         if (archive.isPresent()) {
+            DurableFiles.replace(
+                    revisionFile(key),
+                    Long.toString(revisions.applyAsLong(key)).getBytes(StandardCharsets.UTF_8));
             mark(key, version(key, archive.get()));
         } else {
             Files.deleteIfExists(marker(key));

@@ -1,4 +1,4 @@
-package dev.quorate.manager.control;
+package dev.quorate.manager.state.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,22 +27,17 @@ class SpecCacheTest {
     @TempDir Path directory;
 
     private Path file;
-    private SpecCache known;
-    private int readings;
+    private StateDirectory state;
 
     @BeforeEach
     void write() throws IOException {
-        file = directory.resolve("cluster.yaml");
+        state = StateDirectory.open(directory);
+        file = state.newCluster("dev").specFile();
         write("dev", 1);
-        known =
-                new SpecCache(
-                        new StoredClusterState(directory),
-                        () -> {
-                            readings++;
-                            return new SpecReader(directory.resolve("store"))
-                                    .readStored(file)
-                                    .orThrow();
-                        });
+    }
+
+    private ClusterSpec read() throws IOException {
+        return state.spec(state.clusterDirectory("dev"));
     }
 
     private void write(String name, int port) throws IOException {
@@ -61,15 +54,14 @@ class SpecCacheTest {
     }
 
     private int clientPort() throws IOException {
-        return known.read().hosts().getFirst().clientPort();
+        return read().hosts().getFirst().clientPort();
     }
 
     @Test
     void readsUnchangedFileOnce() throws IOException {
         assertThat(clientPort()).isEqualTo(20_001);
-        assertThat(clientPort()).isEqualTo(20_001);
 
-        assertThat(readings).isEqualTo(1);
+        assertThat(read()).isSameAs(read());
     }
 
     @Test
@@ -98,9 +90,9 @@ class SpecCacheTest {
         assertThat(clientPort()).isEqualTo(20_001);
 
         Files.writeString(file, "invalid: spec\n");
-        assertThatThrownBy(known::read).isInstanceOf(OperatorException.class);
+        assertThatThrownBy(this::read).isInstanceOf(OperatorException.class);
         Files.delete(file);
-        assertThatThrownBy(known::read).isInstanceOf(OperatorException.class);
+        assertThatThrownBy(this::read).isInstanceOf(OperatorException.class);
 
         write("dev", 4);
         assertThat(clientPort()).isEqualTo(20_004);
