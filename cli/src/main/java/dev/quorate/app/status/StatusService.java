@@ -208,6 +208,8 @@ public record StatusService(AppContext app) {
     /// not hide the others.
     public DaemonStatus daemon(ProgressListener progress) throws IOException {
         var directory = app.stateDirectory();
+        // One request replaces several for each cluster.
+        directory.stateStore().cache();
         var daemons =
                 directory.daemons().stream().sorted(Comparator.comparing(Holder::since)).toList();
         var daemon = daemons.stream().findFirst();
