@@ -234,6 +234,23 @@ class SharedStateCommandsIT {
                 new ArrayList<>(List.of("cluster", "adopt", "own", "--store", store(), "--yes"));
         adopt.addAll(state.etcd().adoptFlags());
         b.succeed(adopt.toArray(String[]::new));
+        var spec =
+                Files.readString(b.home().resolve("clusters/own/cluster.yaml"))
+                        .replaceFirst(" *installation: .*\n", "")
+                        .replace(
+                                "  external:\n",
+                                "  hosts: [{name: cp1, address: 127.0.0.1}]\n"
+                                        + "  external:\n"
+                                        + "    installation: kubeadm\n");
+        // `cluster apply` would connect to the node.
+        var app = context("b", "itself");
+        try {
+            app.stateDirectory()
+                    .clusterDirectory("own")
+                    .write(new SpecReader(directory).readStored("", spec).orThrow());
+        } finally {
+            app.close();
+        }
 
         assertThat(
                         b.run("restore", "run", "-c", "own", "--in-place", "--latest", "--yes")
@@ -374,7 +391,7 @@ class SharedStateCommandsIT {
                     "--user=root",
                     "--password-file=" + etcd.passwordFile(),
                     "--store",
-                    store() + "/second",
+                    "file://" + Files.createDirectories(directory.resolve("second")),
                     "--yes");
             here.retireForeignSpool(here.clusterDirectory("prod"));
 

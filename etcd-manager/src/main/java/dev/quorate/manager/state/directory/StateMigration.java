@@ -34,10 +34,14 @@ public record StateMigration(StateDirectory source, String from, StateDirectory 
         StateStore open() throws IOException;
     }
 
-    /// Checks that the state can be moved. Changes nothing.
+    /// Checks that the state can be moved. Changes no cluster.
     ///
     /// @return warnings
     public List<String> check() throws IOException {
+        if (!source.clusters().isEmpty()) {
+            // A directory that was unpacked from escrows has no identity of its own yet.
+            var _ = source.managerUid();
+        }
         var identity = identity(source).readEssential();
         if (identity.isEmpty()) {
             throw new OperatorException(
