@@ -246,7 +246,7 @@ class SharedDaemonsIT {
             prod.assertArchivesWrites();
             connected.set(true);
 
-            awaitLog(active, "no longer monitoring");
+            awaitLog(active, "switching to standby");
             awaitRegistered(active);
             assertAllRestorable(prod, writer);
             assertThat(owners()).containsExactly(standby.pid());
@@ -359,7 +359,7 @@ class SharedDaemonsIT {
                 DaemonTestCluster.signal(active.pid(), "CONT");
             }
 
-            awaitLog(active, "no longer monitoring");
+            awaitLog(active, "switching to standby");
             awaitRegistered(active);
             assertReplacedOnce(cluster, writer);
             assertThat(owners()).containsExactly(standby.pid());
