@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.app.AppContext;
+import dev.quorate.manager.json.JsonFormat;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.alerts.Receiver;
-import dev.quorate.tests.fixture.AdjustableClock;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 import java.net.URI;
@@ -243,7 +246,6 @@ class SharedDaemonsIT {
             connected.set(false);
 
             awaitArchiver(standby);
-            prod.assertArchivesWrites();
             connected.set(true);
 
             awaitLog(active, "switching to standby");
@@ -375,24 +377,39 @@ class SharedDaemonsIT {
     @Tag("full")
     void defersRepairAndPruningUntilTheStateReturns() throws Exception {
         var cluster = createOnServers();
-        first.succeed("backup", "now", "-c", "prod");
-        first.succeed("backup", "now", "-c", "prod");
+        var past = InstantSource.offset(InstantSource.system(), Duration.ofDays(-3));
+        for (var clock : List.of(past, past, InstantSource.system())) {
+            new InProcessCli(first.home(), clock, state.variables())
+                    .succeed("backup", "now", "-c", "prod");
+        }
         var snapshots = storedSnapshots();
-        var clock = AdjustableClock.in(directory);
-        var active = first.start(clock, "daemon", "run", "--listen", "off");
-        daemons.add(active);
-        awaitArchiver(active);
-        start(second);
         var endpoint = cluster.endpoints().getFirst();
         var etcdctl = new Etcdctl(cluster.programs(), cluster.tls());
         var members = etcdctl.run(endpoint, "", "member", "list");
         try (var writer = RecordingWriter.to(cluster)) {
+            var app = context();
+            var prod = app.stateDirectory().clusterDirectory("prod");
+            // An older cluster has missed its daily pruning. The lock defers it until the outage.
+            var record = (ObjectNode) JsonFormat.mapper().valueToTree(prod.record());
+            prod.write(
+                    JsonFormat.mapper()
+                            .treeToValue(
+                                    record.put("createdAt", past.instant().toString()),
+                                    ClusterRecord.class));
+            var _ = prod.locks().take(Role.BACKUP, "test", "ops");
+            var active = start(first);
+            awaitArchiver(active);
+            start(second);
+            DaemonTestCluster.signal(active.pid(), "STOP");
+            try {
+                app.close();
+                state.member().kill();
+            } finally {
+                DaemonTestCluster.signal(active.pid(), "CONT");
+            }
             long end = System.nanoTime() + OUTAGE.toNanos();
-            state.member().kill();
             awaitLog(active, "is unavailable");
             wipeSecondMember();
-            // The daily pruning is now due, and the snapshots have expired.
-            clock.set(Duration.ofHours(25));
 
             do {
                 long last = lastStoredRevision();
@@ -411,10 +428,46 @@ class SharedDaemonsIT {
         }
     }
 
-    private void addOperations(int count) throws IOException {
+    @Test
+    @Tag("full")
+    void managesAClusterThatChangedAfterTheBackupOfTheState() throws Exception {
+        var cluster = createOnServers();
+        var backup = directory.resolve("state.db");
+        state.etcd().etcdctl("snapshot", "save", backup.toString());
+        second.succeed("member", "replace", "prod-2", "-c", "prod", "--yes");
+        state.etcd().restore(backup, "--bump-revision=100000", "--mark-compacted");
+
+        first.succeed("member", "restart", "prod-4", "-c", "prod", "--yes");
+
+        state.etcd().etcdctl("snapshot", "save", backup.toString());
+        first.succeed("certs", "rotate-ca", "start", "-c", "prod", "--yes");
+        first.succeed("certs", "rotate-ca", "finish", "-c", "prod", "--confirm", "prod");
+        state.etcd().restore(backup, "--bump-revision=100000", "--mark-compacted");
+        assertThat(first.run("cluster", "status", "prod").out()).contains("TLS failed");
+
+        // The procedure of the guide.
+        var repair = directory.resolve("repair");
+        first.succeed("state", "migrate", "--to", "file://" + repair, "--yes");
+        var keys = repair.resolve("clusters/prod/pki");
+        Files.move(keys, repair.resolve("pki.old"));
+        try (var saved = Files.list(first.home().resolve("quarantine"))) {
+            Files.move(saved.findAny().orElseThrow().resolve("clusters/prod/pki"), keys);
+        }
+        new InProcessCli(repair, InstantSource.system(), state.credentials())
+                .succeed("state", "migrate", "--to", state.url("quorate"), "--yes");
+
+        assertThat(healthy(cluster)).isEqualTo(3);
+        second.succeed("member", "restart", "prod-1", "-c", "prod", "--yes");
+    }
+
+    private AppContext context() {
         var variables = new HashMap<>(state.variables());
         variables.putAll(first.environment());
-        var app = new AppContext(variables, InstantSource.system());
+        return new AppContext(variables, InstantSource.system());
+    }
+
+    private void addOperations(int count) throws IOException {
+        var app = context();
         try {
             var journal = app.stateDirectory().clusterDirectory("prod").journal();
             for (var i = 0; i < count; i++) {

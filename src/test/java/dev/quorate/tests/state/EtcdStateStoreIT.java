@@ -9,6 +9,8 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 
@@ -69,6 +71,22 @@ class EtcdStateStoreIT extends EtcdStateContract {
 
         assertThat(state.etcd().etcdctl("get", "--prefix", "/", "--keys-only")).isEqualTo(before);
         assertThat(directory.resolve("b")).doesNotExist();
+    }
+
+    @Test
+    void namesARejectedClientCertificate() throws Exception {
+        var expired =
+                state.etcd().issue("expired", "root", Instant.now().minus(Duration.ofDays(400)));
+        var variables = new HashMap<>(state.variables(prefix));
+        variables.put("QUORATE_STATE_CERT", expired.certFile().toString());
+        variables.put("QUORATE_STATE_KEY", expired.keyFile().toString());
+
+        var run =
+                new InProcessCli(directory.resolve("b"), InstantSource.system(), variables)
+                        .run("cluster", "list");
+
+        assertThat(run.exitCode()).isNotZero();
+        assertThat(run.err()).contains("QUORATE_STATE_CERT", "Nothing was changed.");
     }
 
     private void assertRefused(String variable, String value, int exitCode, String cause) {

@@ -18,6 +18,12 @@ public interface MemberCertificates {
 
     MemberFiles of(String member);
 
+    /// Returns whether a member has no certificates here, as after the state was restored from a
+    /// backup that is older than the member.
+    default boolean missing(String member) {
+        return false;
+    }
+
     /// Enters a phase of a CA rotation.
     void enter(CaRotation.Phase phase, String cluster, TlsSettings tls, Instant now)
             throws IOException;
@@ -50,6 +56,11 @@ public interface MemberCertificates {
             @Override
             public MemberFiles of(String member) {
                 return pki.member(member);
+            }
+
+            @Override
+            public boolean missing(String member) {
+                return !pki.member(member).peer().exists();
             }
 
             @Override

@@ -287,6 +287,9 @@ public record StepExecutor(
                                 .formatted(unaware.get(), step.member()));
             }
         }
+        if (certificates.missing(step.member())) {
+            certificates.issue(step.member(), certificateNames(host), spec.tls(), clock.instant());
+        }
         var binaries = startBinaries.of(step, seen);
         var settings =
                 new MemberSettings(

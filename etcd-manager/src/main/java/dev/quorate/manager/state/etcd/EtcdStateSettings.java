@@ -123,6 +123,12 @@ public record EtcdStateSettings(
                     "check %s, %s and %s, and that the URL begins with etcd+http:// if etcd has no TLS"
                             .formatted(CACERT, CERT, KEY));
         }
+        // With TLS 1.3, a client may see only that etcd has closed the connection.
+        if (!opened && problem.matches("(?s).*(Network closed|ClosedChannel|Connection reset).*")) {
+            problem +=
+                    "; etcd closes the connection if it rejects %s, or if it has no TLS and the URL needs etcd+http://"
+                            .formatted(CERT);
+        }
         return new OperatorException(
                 Failure.HOST_ACCESS,
                 ErrorCode.STATE_UNAVAILABLE,

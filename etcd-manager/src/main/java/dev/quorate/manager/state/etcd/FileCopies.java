@@ -129,7 +129,9 @@ final class FileCopies {
                 unpack(quarantine, pack(path(key)));
             }
             LOG.warn(
-                    "the state has an older {} than this machine; the newer one is saved in {}",
+                    "the state has an older {} than this machine; the newer one is saved in {}; to"
+                            + " use it, see \"Restore the state cluster\" in the high availability"
+                            + " guide",
                     key,
                     quarantine);
         }
