@@ -182,11 +182,7 @@ final class ClusterSupervisor implements AutoCloseable {
                     update(name);
                 } else {
                     existing.add(name);
-                    elsewhere =
-                            elsewhere
-                                    || directory
-                                            .daemon(directory.clusterDirectory(name))
-                                            .isPresent();
+                    elsewhere = elsewhere || automation.hasDaemon(name);
                 }
                 problems.remove(name);
             } catch (OperatorException | IOException unreadable) {
@@ -333,7 +329,7 @@ final class ClusterSupervisor implements AutoCloseable {
 
     private void start(StoredClusterState state, String uid) throws IOException {
         var name = state.name();
-        directory.retireForeignSpool(state);
+        automation.prepareSpool(state);
         var conditions = new ConditionMonitor(state, ConditionMonitor::log);
         // This daemon must know the previous daemon's alerts in order to resolve them.
         shared.ifPresent(_ -> notifier.update(name, conditions.active()));

@@ -122,7 +122,7 @@ public record ArchivingService(
 
     /// Uploads the segments that an earlier archiver left in the spool. It needs no member.
     public void uploadBacklog(Cluster cluster) throws IOException, InterruptedException {
-        automation.directory().retireForeignSpool(state);
+        automation.prepareSpool(state);
         if (SpoolState.of(state).segments() == 0) {
             return;
         }

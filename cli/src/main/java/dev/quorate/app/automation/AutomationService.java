@@ -56,6 +56,16 @@ public record AutomationService(
         return directory.stateStore().problem().isEmpty();
     }
 
+    /// Returns whether any daemon monitors a cluster.
+    public boolean hasDaemon(String cluster) throws IOException {
+        return directory.daemon(directory.clusterDirectory(cluster)).isPresent();
+    }
+
+    /// Ensures that this machine's spool has no segments of an earlier cluster with the same name.
+    public void prepareSpool(StoredClusterState state) throws IOException {
+        directory.retireForeignSpool(state);
+    }
+
     /// Uploads the segments that this daemon archived before it lost a cluster. Failures are
     /// logged.
     public void uploadSpool(StoredClusterState state) throws InterruptedException {

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What all earlier operations of a journal add up to, so that they can be deleted. It is stored as
-/// an operation of the kind `prune`.
+/// Summarizes all earlier operations of a journal, so that they can be deleted. It is stored as an
+/// operation of the kind `prune`.
 ///
 /// @param summary the planner's summary of the operations, as JSON
 /// @param totals the finished operations
