@@ -105,7 +105,10 @@ class ContainerClusterIT {
                         .hasSizeGreaterThanOrEqualTo(3)
                         .isEqualTo(keys(etcdctl(survivor, getAll(revision))));
             }
-            assertThat(quorate.run("cluster", "status", "prod").expect(3).out())
+            assertThat(
+                            quorate.run("cluster", "status", "prod", "--deadline", "10s")
+                                    .expect(3)
+                                    .out())
                     .contains("DEGRADED", "2/3 healthy");
         }
     }

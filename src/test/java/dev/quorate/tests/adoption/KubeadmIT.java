@@ -94,7 +94,7 @@ class KubeadmIT {
                                                             + deleted)
                                             .exitCode()
                                     == 0);
-            assertThat(run(node, "quorate cluster status prod").expect(0).out())
+            assertThat(run(node, "quorate cluster status prod --deadline 10s").expect(0).out())
                     .contains("external", "1/1 healthy")
                     .doesNotContain("daemon is not running");
 

@@ -96,7 +96,7 @@ class RecoveryProtectionIT {
             DurableFiles.deleteTree(host.localDataDir().resolve("member"));
         }
 
-        var suggested = suggestion(run(quorate, "cluster status -c dev"));
+        var suggested = suggestion(run(quorate, "cluster status -c dev --deadline 10s"));
         assertThat(suggested)
                 .isEqualTo("restore plan -c dev --latest --as dev-new --local 3 --identity FILE");
         var plan = succeed(suggested);
@@ -159,7 +159,7 @@ class RecoveryProtectionIT {
         succeed("cluster create dev --local 1");
         var old = backUp("dev");
         succeed("cluster destroy dev --confirm dev");
-        succeed(suggestion(run(quorate, "cluster status -c dev")));
+        succeed(suggestion(run(quorate, "cluster status -c dev --deadline 10s")));
 
         succeed(suggestion(succeed("restore plan -c dev --latest")) + " --yes");
 
@@ -203,7 +203,7 @@ class RecoveryProtectionIT {
         succeed("etcdctl -c again -- del key");
         assertThat(succeed("restore keys -c dev --key key --latest --into again --yes").out())
                 .contains("1 key");
-        succeed("cluster status -c dev");
+        succeed("cluster status -c dev --deadline 10s");
         succeed("certs renew -c again --yes");
         assertThat(succeed("cluster endpoints again").out()).contains("https://[::1]:");
     }

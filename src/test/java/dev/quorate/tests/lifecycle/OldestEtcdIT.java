@@ -14,7 +14,7 @@ class OldestEtcdIT {
     @Test
     void createsBacksUpAndRestoresACluster() throws Exception {
         var old = quorate.create("old", 3, "3.4.23");
-        quorate.succeed("cluster", "status", "old");
+        quorate.succeed("cluster", "status", "old", "--deadline", "10s");
         old.etcdctl(old.endpoints().getFirst(), "put", "greeting", "hello");
         quorate.succeed("backup", "now", "-c", "old");
         quorate.succeed("cluster", "destroy", "old", "--confirm", "old");

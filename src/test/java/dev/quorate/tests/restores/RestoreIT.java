@@ -131,7 +131,15 @@ class RestoreIT {
             assertThat(values.put("after", value(0)))
                     .isEqualTo(restored.get("revision").asLong() + 1);
             var ids =
-                    owner.succeed("cluster", "status", "-c", "dev", "-o", "json")
+                    owner.succeed(
+                                    "cluster",
+                                    "status",
+                                    "-c",
+                                    "dev",
+                                    "--deadline",
+                                    "10s",
+                                    "-o",
+                                    "json")
                             .json()
                             .get("clusterId")
                             .asString();

@@ -168,7 +168,8 @@ class BackupIT {
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
 
         var listed = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).out();
-        var status = quorate("cluster", "status", "-c", "dev", "-o", "json").out();
+        var status =
+                quorate("cluster", "status", "-c", "dev", "--deadline", "10s", "-o", "json").out();
 
         assertThat(lineage(status)).isNotEmpty().isEqualTo(lineage(listed));
     }
@@ -430,7 +431,7 @@ class BackupIT {
         put("status", 1);
         quorate("backup", "now", "-c", "dev").expect(0);
 
-        assertThat(quorate("cluster", "status", "dev").out())
+        assertThat(quorate("cluster", "status", "dev", "--deadline", "10s").out())
                 .contains("; last ")
                 .contains("ago")
                 .contains("(verified: hashkv)");
