@@ -27,6 +27,7 @@ import io.grpc.stub.ServerCalls;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -155,6 +156,7 @@ class ConnectionCheckIT {
     }
 
     @Test
+    @Tag("full")
     void reportsLowestVersionDefectsUnreachableMembersAndLostQuorum() throws Exception {
         try (var etcd = ExternalEtcd.start("3.4.23", directory, 3, Transport.SERVER_TLS)) {
             etcd.restart(etcd.member(1), "3.5.35");
