@@ -91,7 +91,7 @@ public final class Errors {
                                             problem.getMessage()),
                             "The command may have made changes. Check with 'quorate cluster status"
                                     + " -c NAME'.",
-                            "run the same command with -v and report the output as a bug",
+                            "run the same command with --verbose  # and report the output as a bug",
                             problem);
         };
     }

@@ -7,6 +7,7 @@ import dev.quorate.Text;
 import dev.quorate.app.ErrorResult;
 import dev.quorate.app.Errors;
 import dev.quorate.cli.command.AfterOutputException;
+import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.Documents;
@@ -49,6 +50,9 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
                                         ? late.problem()
                                         : problem),
                         parsed);
+        if (commandLine.getCommand() instanceof BaseCommand command) {
+            failure = failure.withRemedy(command.complete(failure.remedy()));
+        }
         if (document(parsed) && !(problem instanceof AfterOutputException)) {
             print(failure, commandLine);
         }

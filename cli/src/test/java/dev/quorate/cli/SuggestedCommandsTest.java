@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /// Parses every `quorate` command that a message in the main code suggests.
@@ -37,6 +38,13 @@ class SuggestedCommandsTest {
     /// Texts that start with the program's name but are not commands.
     private static final Pattern OTHER =
             Pattern.compile("log start|chain key|sample$|start guard|%|restore run$");
+
+    /// Matches a command or its tail with an option that skips the prompt, or with a fixed reason.
+    private static final Pattern UNSAFE =
+            Pattern.compile(
+                    "(?:quorate |^\"(?:restore|dr|cluster|member|backup) |^\")(?:[-%\\w$=]*+"
+                            + " )*?(?<=[ ])(?:--yes|--confirm)\\b|--override \\S+ --reason"
+                            + " (?!REASON|'?%s)");
 
     /// The commands in which one value stands for several arguments.
     private static final Map<String, String> EXPANSIONS =
@@ -71,6 +79,39 @@ class SuggestedCommandsTest {
                                                 .map(found -> command + ": " + found)
                                                 .stream()))
                 .isEmpty();
+    }
+
+    /// Examples in the help start with two spaces, and the demo runs its own commands.
+    @Test
+    void noMessageSuggestsSkippingThePromptOrInventsAReason() throws IOException {
+        var unsafe = new TreeSet<String>();
+        for (var module : List.of("certs", "etcd-manager", "backup", "restore", "cli")) {
+            try (var files = Files.walk(Path.of("..", module, "src/main/java"))) {
+                for (var file : files.filter(Files::isRegularFile).toList()) {
+                    if (!file.getParent().endsWith("demo")) {
+                        unsafe.addAll(unsafeIn(Files.readString(file)));
+                    }
+                }
+            }
+        }
+
+        assertThat(unsafe).isEmpty();
+        assertThat(
+                        List.of(
+                                "\"quorate %s --yes\"",
+                                "c + \" --confirm \" + n",
+                                "\"restore undo --confirm \"",
+                                "\" --override x --reason lost\""))
+                .allSatisfy(source -> assertThat(unsafeIn(source)).hasSize(1));
+    }
+
+    private static List<String> unsafeIn(String source) {
+        return STRING.matcher(source.replaceAll("\"\\s*\\+\\s*\"(?!\"\")", ""))
+                .results()
+                .map(MatchResult::group)
+                .filter(text -> text.startsWith("\"") && !text.startsWith("\"  quorate "))
+                .filter(text -> UNSAFE.matcher(text).find())
+                .toList();
     }
 
     @Test

@@ -170,7 +170,7 @@ class AdoptionIT {
                                     run.json()
                                             .path("restoreCommand")
                                             .asString()
-                                            .replace(" FILE ", " identity.txt ")));
+                                            .replace(" FILE", " identity.txt")));
             assertThat(directory.resolve("prod.db")).isNotEmptyFile();
         }
     }

@@ -31,6 +31,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Causes each incident that the runbook covers, and recovers by running the runbook's commands.
 @Tag("full")
@@ -105,9 +106,9 @@ class RunbookIT {
         /// Runs a runbook command, replacing the identity placeholder with the real file.
         private String execute(InProcessCli by, List<String> command) {
             var words = new ArrayList<>(command);
-            encryption.ifPresent(keys ->
-                    Collections.replaceAll(words, "identity.txt", keys.identity().toString()));
-            var run = by.run(words.toArray(String[]::new));
+            encryption.ifPresent(
+                    keys -> Collections.replaceAll(words, "FILE", keys.identity().toString()));
+            var run = by.confirming(ArchivedCluster.NAME, words.toArray(String[]::new));
             assertThat(run.exitCode()).as(run.toString()).isIn(DONE_OR_WARNED);
             return run.out();
         }
@@ -131,7 +132,7 @@ class RunbookIT {
         void loseMember() throws Exception {
             var lost = section("A member is down");
             assertThat(lost).hasSize(3);
-            var name = lost.get(1).get(2);
+            var name = ArchivedCluster.NAME + "-3";
             process(host(name)).kill();
             await("a leader among the remaining members")
                     .atMost(DEADLINE)
@@ -142,12 +143,12 @@ class RunbookIT {
                                             .run("cluster", "status", ArchivedCluster.NAME)
                                             .exitCode()));
             execute(lost.get(0));
-            execute(lost.get(1));
+            execute(with(lost.get(1), "start", name));
             awaitHealthy();
 
             process(host(name)).kill();
             DurableFiles.deleteTree(data(host(name)).resolve("member"));
-            execute(lost.get(2));
+            execute(with(lost.get(2), "replace", name));
             awaitHealthy();
         }
 
@@ -171,10 +172,7 @@ class RunbookIT {
                             .asString();
 
             var keys = with(with(deleted.get(2), "--prefix", "app/"), "--to-revision", before);
-            execute(keys);
             assertThat(fixture.keys.count("app/")).isZero();
-            keys.remove("--dry-run");
-            keys.add("--yes");
             execute(keys);
             assertThat(fixture.keys.get("app/2")).contains(value("kept 2"));
             assertThat(
@@ -248,7 +246,9 @@ class RunbookIT {
                 member.kill();
                 DurableFiles.deleteTree(member.dataDirectory().resolve("member"));
             }
-            lost.subList(1, 5).forEach(this::execute);
+            // The next commands restore into a new cluster, as an alternative to this one.
+            execute(Stream.concat(lost.get(1).stream(), Stream.of("--dry-run")).toList());
+            lost.subList(2, 5).forEach(this::execute);
             assertThat(execute(lost.get(5))).contains("ETCDCTL_ENDPOINTS");
             expectKey(fixture.quorate, "dev-new", "app/2");
             destroy(fixture.quorate, "dev-new");
@@ -276,8 +276,7 @@ class RunbookIT {
         void destroyOldCluster() {
             var destroy = new ArrayList<>(section("Quorum is lost").getLast());
             assertThat(destroy).containsExactly("cluster", "destroy", ArchivedCluster.NAME);
-            // Confirms on the command line, because there is no terminal.
-            destroy.addAll(List.of("--confirm", ArchivedCluster.NAME));
+
             execute(destroy);
         }
 

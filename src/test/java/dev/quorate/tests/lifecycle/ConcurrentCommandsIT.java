@@ -29,7 +29,7 @@ class ConcurrentCommandsIT {
                 "(pid %d, since 2".formatted(first.pid()),
                 "the cluster is locked",
                 "Nothing was changed.",
-                "with --wait",
+                " --wait\n",
                 "kill " + first.pid());
         assertThat(shown.path("operation").path("command").asString())
                 .isEqualTo("cluster scale 3 -c held");

@@ -123,8 +123,10 @@ class InPlaceIT {
 
         assertThat(MemberProcess.on(cluster.dataDirectory("local-1"))).isEmpty();
         assertThat(cluster.status().path("next").asString()).contains("quorate " + restore);
-        quorate.run(words("member start -c dev --yes")).expectRefusal(6, restore);
-        quorate.run(words("cluster apply -c dev --yes")).expectRefusal(6, restore);
+        quorate.run(words("member start -c dev --yes"))
+                .expectRefusal(6, restore.replace(" --confirm dev", ""));
+        quorate.run(words("cluster apply -c dev --yes"))
+                .expectRefusal(6, restore.replace(" --confirm dev", ""));
         var resumed = quorate.succeed(words(restore));
         assertThat(resumed.err()).contains("resumes the restore");
         assertThat(resumed.out()).doesNotContain("unavailable for");

@@ -226,7 +226,7 @@ class ClientsIT {
         assertThat(runbook)
                 .contains(
                         "sudo systemctl start quorate-etcd-prod",
-                        "--as prod-new -f prod-new.yaml --yes")
+                        "--as prod-new -f prod-new.yaml\n")
                 .doesNotContain("New connections fail", "--local");
         var spec = Fleet.file(quorate, runbook.split("<<'EOF'\n")[1].split("\nEOF\n")[0]);
         quorate.succeed(

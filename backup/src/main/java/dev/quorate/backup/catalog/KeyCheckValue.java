@@ -38,7 +38,7 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                     "cannot decrypt backup %s without an identity: it is encrypted for %s"
                             .formatted(manifest.id(), recipients()),
                     "Nothing was read or written.",
-                    "repeat the command with --identity FILE  # the private key of one of these"
+                    "run the same command with --identity FILE  # the private key of one of these"
                             + " recipients");
         }
         try {
@@ -56,8 +56,8 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                                 "cannot decrypt backup %s with the given identities: it is encrypted for %s"
                                         .formatted(manifest.id(), recipients()),
                                 "Nothing was read or written.",
-                                "repeat the command with --identity FILE  # the private key of one"
-                                        + " of these recipients",
+                                "run the same command with --identity FILE  # the private key of"
+                                        + " one of these recipients",
                                 failure);
                 case CORRUPT -> corrupt(String.valueOf(failure.getMessage()));
             };

@@ -31,7 +31,7 @@ public final class AgeIdentities {
     public static final AgeIdentities NONE = new AgeIdentities(List.of(), List.of());
 
     private static final String IDENTITY_REMEDY =
-            "pass a key file from age-keygen with --identity FILE";
+            "run the same command with --identity FILE  # a key file from age-keygen";
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     private final List<RecipientStanzaReader> keys;

@@ -282,7 +282,7 @@ public record AdoptionService(AppContext app) {
                 arguments.addAll(List.of("--identity", "FILE"));
             }
             var restore =
-                    "quorate restore run -c %1$s --latest --to-file %1$s.db%2$s --yes"
+                    "quorate restore run -c %1$s --latest --to-file %1$s.db%2$s"
                             .formatted(spec.name(), ShellText.arguments(arguments));
             return new Adopted(
                     plan.summary(),

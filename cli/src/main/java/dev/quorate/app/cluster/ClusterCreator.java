@@ -11,6 +11,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.OperationLock;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
@@ -148,8 +149,7 @@ public record ClusterCreator(AppContext app) {
             throw inProgress(
                     ErrorCode.RESTORE_IN_PROGRESS,
                     name,
-                    "a restore from %s was interrupted".formatted(origin),
-                    "restore run");
+                    "a restore from %s was interrupted".formatted(origin));
         }
         try (var cluster = clusters.open(name)) {
             return cluster.hasSteps() ? Optional.of(cluster.spec()) : Optional.empty();
@@ -176,8 +176,8 @@ public record ClusterCreator(AppContext app) {
                         request.name(),
                         "a creation with a different spec (%s, etcd %s) was interrupted"
                                 .formatted(
-                                        Text.count(started.members(), "member"), started.version()),
-                        "cluster create");
+                                        Text.count(started.members(), "member"),
+                                        started.version()));
             }
             return started;
         }
@@ -210,14 +210,15 @@ public record ClusterCreator(AppContext app) {
         return spec;
     }
 
-    private static OperatorException inProgress(
-            ErrorCode code, String name, String cause, String command) {
-        return new OperatorException(
-                Failure.REFUSED,
-                code,
-                "cannot create cluster \"%s\": %s".formatted(name, cause),
-                "Nothing was changed.",
-                "run the original `quorate %s` command again to finish it\nquorate cluster destroy %s  # or abandon it"
-                        .formatted(command, name));
+    private OperatorException inProgress(ErrorCode code, String name, String cause)
+            throws IOException {
+        try (var cluster = app.open(name)) {
+            return new OperatorException(
+                    Failure.REFUSED,
+                    code,
+                    "cannot create cluster \"%s\": %s".formatted(name, cause),
+                    "Nothing was changed.",
+                    IncompleteLifecycle.unfinishedBootstrap(cluster).orElseThrow().remedy());
+        }
     }
 }

@@ -242,9 +242,8 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
                         ErrorCode.KUBE_RAW_KEYS,
                         "cannot write %s: it is a Kubernetes object, and writing its key bypasses the API server"
                                 .formatted(KeyText.of(key.key())),
-                        "Nothing was changed. To write the keys anyway, add --override"
-                                + " kubernetes-keys and --reason.",
-                        "quorate %s --to-revision %s@%d%s"
+                        "Nothing was changed.",
+                        "quorate %s --to-revision %s@%d%s\nto write the keys anyway, check that the API server can read and decrypt them, then run:\nrun the same command with --override kubernetes-keys --reason REASON"
                                 .formatted(
                                         command,
                                         selection.point().lineage(),

@@ -241,19 +241,17 @@ final class Runbook {
     }
 
     private void memberLost() {
-        var member = facts.members().getLast();
+
         text(
                 "",
                 "## A member is down",
                 "",
-                "The cluster accepts writes as long as it has quorum, but another failure may stop it. The members are %s. Replace `%s` below with the failed member. If its data is intact, start it:"
-                        .formatted(String.join(", ", facts.members()), member),
+                "The cluster accepts writes as long as it has quorum, but another failure may stop it. The members are %s. Replace `MEMBER` below with the failed member. If its data is intact, start it:"
+                        .formatted(String.join(", ", facts.members())),
                 "");
-        shell(
-                commands.cluster("member list"),
-                commands.cluster("member start " + member) + " --yes");
+        shell(commands.cluster("member list"), commands.cluster("member start MEMBER"));
         text("", "If its data is lost or it does not start, replace it:", "");
-        shell(commands.cluster("member replace " + member) + " --yes");
+        shell(commands.cluster("member replace MEMBER"));
         text("", "No data is lost: the new member copies everything from the others.");
     }
 
@@ -265,15 +263,15 @@ final class Runbook {
                 "The cluster cannot accept writes. If a majority of the members still have their"
                         + " data, starting them loses nothing. Try that first:",
                 "");
-        shell(commands.cluster("member start") + " --yes");
+        shell(commands.cluster("member start"));
         text(
                 "",
                 "Otherwise, rebuild the cluster in place, so that clients keep their endpoints and"
                     + " certificates. This command compares the surviving members with the backups,"
-                    + " and shows the revision that each would recover. To recover, run it again"
-                    + " without `--dry-run`:",
+                    + " and shows the revision that each would recover before it asks for"
+                    + " confirmation:",
                 "");
-        shell(commands.withIdentity("dr recover-quorum") + " --dry-run");
+        shell(commands.withIdentity("dr recover-quorum"));
         text(
                 "",
                 "If no host is usable, restore the latest point into a new cluster. The plan shows"
@@ -320,7 +318,7 @@ final class Runbook {
     }
 
     private void dataDeleted() {
-        long revision = facts.backups().window().map(range -> range.last()).orElse(1L);
+
         text(
                 "",
                 "## Data was deleted or overwritten",
@@ -332,13 +330,15 @@ final class Runbook {
                 commands.withIdentity("backup log --prefix '' --since now-15m"));
         text(
                 "",
-                "To restore only the affected keys into the running cluster, replace `%d` with that revision and `''` with the key prefix. Check the plan, then run the command without `--dry-run`. To replace keys that have a different value, use `--on-conflict overwrite`:"
-                        .formatted(revision),
+                "To restore only the affected keys into the running cluster, replace `REVISION`"
+                    + " with that revision and `PREFIX` with the key prefix. The command shows its"
+                    + " plan and asks for confirmation. To replace keys that have a different"
+                    + " value, use `--on-conflict overwrite`:",
                 "");
         shell(
                 commands.withIdentity(
-                        "restore keys --prefix '' --to-revision %d --into %s --on-conflict skip --dry-run"
-                                .formatted(revision, name)));
+                        "restore keys --prefix PREFIX --to-revision REVISION --into %s --on-conflict skip"
+                                .formatted(name)));
         text(
                 "",
                 commands.onServers()
@@ -349,7 +349,7 @@ final class Runbook {
         shell(
                 commands.restore(
                         "run",
-                        "--to-revision " + revision,
+                        "--to-revision REVISION",
                         commands.onServers() ? commands.successor() : commands.beside("-before"),
                         1));
     }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /// Builds the commands of a runbook. For encrypted backups, [#IDENTITY] is a placeholder for the
 /// identity file.
 record RunbookCommands(RunbookFacts facts) {
-    static final String IDENTITY = "identity.txt";
+    static final String IDENTITY = "FILE";
 
     /// Builds `quorate NOUN VERB ... -c NAME`.
     String cluster(String command) {
@@ -35,8 +35,7 @@ record RunbookCommands(RunbookFacts facts) {
     /// Builds a restore command for the manager that knows the cluster.
     String restore(String verb, String target, String as, int members) {
         return line(
-                restored(verb, target, as, members),
-                List.of(facts.storeArguments(), identity(), yes(verb)));
+                restored(verb, target, as, members), List.of(facts.storeArguments(), identity()));
     }
 
     /// Builds the commands to restore on a machine that does not know the cluster.
@@ -52,7 +51,7 @@ record RunbookCommands(RunbookFacts facts) {
 
     /// Builds the command that restores the latest point in place.
     String inPlace() {
-        return withIdentity("restore run --latest --in-place --confirm " + name());
+        return withIdentity("restore run --latest --in-place");
     }
 
     /// Builds the command that restores the latest point to a file, on any machine.
@@ -62,13 +61,13 @@ record RunbookCommands(RunbookFacts facts) {
         return line(
                 "quorate restore %s -c %s --latest --to-file %s"
                         .formatted(verb, name(), OwnerProcedure.SNAPSHOT),
-                List.of(store, List.of("--trust", facts.fingerprint()), identity(), yes(verb)));
+                List.of(store, List.of("--trust", facts.fingerprint()), identity()));
     }
 
     private String elsewhere(String verb, List<String> store, List<String> trust) {
         return line(
                 restored(verb, "--latest", successor(), members()),
-                List.of(store, trust, identity(), yes(verb)));
+                List.of(store, trust, identity()));
     }
 
     /// Returns the name of the replacement cluster.
@@ -141,10 +140,6 @@ record RunbookCommands(RunbookFacts facts) {
 
     private static int otherPort(int port) {
         return port < 65_000 ? port + 100 : port - 100;
-    }
-
-    private static List<String> yes(String verb) {
-        return verb.equals("run") ? List.of("--yes") : List.of();
     }
 
     private List<String> identity() {

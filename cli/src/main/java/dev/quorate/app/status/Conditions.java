@@ -10,6 +10,7 @@ import dev.quorate.manager.control.EndpointsHook;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.RestoreSuggestion;
 import dev.quorate.manager.plan.UpgradePath;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -147,6 +148,8 @@ public final class Conditions {
             conditions.replaceAll(condition -> condition.withRemedy(""));
             conditions.add(lifecycle.get().withRemedy(diagnosis.remedy().orElse("")));
         }
+        conditions.replaceAll(each ->
+                each.withRemedy(RestoreSuggestion.withIdentity(each.remedy().orElse(""), spec)));
         conditions.sort(Comparator.comparing(Condition::type));
         return List.copyOf(conditions);
     }

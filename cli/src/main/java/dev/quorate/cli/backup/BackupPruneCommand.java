@@ -1,8 +1,5 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.PruneService;
 import dev.quorate.cli.option.ChangeOptions;
@@ -88,13 +85,15 @@ public final class BackupPruneCommand extends RepositoryCommand {
         var details = plan.details();
         var backups = details.backups();
         if (backups.removesMoreThanHalf() && !change.yes) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.PRUNES_MORE_THAN_HALF,
-                    "refusing to remove more than half of the backups (%d of %d) without --yes"
-                            .formatted(backups.removed().size(), backups.verdicts().size()),
-                    "Nothing was changed.",
-                    "quorate %s --yes".formatted(terminal().arguments()));
+            terminal()
+                    .confirmByName(
+                            change,
+                            confirm,
+                            cluster,
+                            "This permanently removes more than half of the backups (%d of %d)."
+                                    .formatted(
+                                            backups.removed().size(), backups.verdicts().size()));
+            return;
         }
         terminal()
                 .confirm(

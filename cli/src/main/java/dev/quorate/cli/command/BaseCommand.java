@@ -54,6 +54,11 @@ public abstract class BaseCommand implements Callable<Integer> {
         return new Terminal(spec.commandLine(), environment());
     }
 
+    /// Completes the commands in a remedy. See [CommandSuggester].
+    public final String complete(String remedy) {
+        return new CommandSuggester(spec.commandLine(), environment()).complete(remedy);
+    }
+
     /// Returns an error for bad arguments, which exits with code 2.
     protected final ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);

@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.output.DocumentStream;
 import dev.quorate.cli.output.Documents;
@@ -24,7 +23,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /// Prints a command's output and prompts for confirmation. Results go to standard output, and
 /// everything else to standard error.
@@ -43,11 +41,9 @@ public final class Terminal implements ProgressListener {
         this.environment = environment;
     }
 
-    /// Returns the command's arguments, quoted so that they can be run again.
+    /// Returns the command's arguments for running it again, without `--yes` and `--confirm`.
     public String arguments() {
-        return commandLine.getParseResult().originalArgs().stream()
-                .map(ShellText::quoted)
-                .collect(Collectors.joining(" "));
+        return new CommandSuggester(commandLine, environment).arguments();
     }
 
     public void data(String line) {
@@ -113,7 +109,10 @@ public final class Terminal implements ProgressListener {
     /// Prints a line on standard error.
     @Override
     public void note(String line) {
-        err.println(line);
+        err.println(
+                line.startsWith("next:")
+                        ? new CommandSuggester(commandLine, environment).complete(line)
+                        : line);
         err.flush();
     }
 
@@ -162,12 +161,12 @@ public final class Terminal implements ProgressListener {
         }
         if (options.noInput || !environment.terminal()) {
             throw unconfirmed(
-                    "confirmation required, but the session is not interactive",
-                    "quorate %s --yes".formatted(arguments()));
+                    "confirmation required, but the session is not interactive; run the command on"
+                            + " a terminal, or confirm in a script with --yes");
         }
         var answer = ask(question + "? [y/N] ");
         if (answer == null || !answer.strip().matches("(?i)y(es)?")) {
-            throw unconfirmed("canceled", "run the same command again to retry");
+            throw unconfirmed("canceled");
         }
     }
 
@@ -182,18 +181,18 @@ public final class Terminal implements ProgressListener {
         }
         if (given != null) {
             throw unconfirmed(
-                    "--confirm '%s' does not match the cluster name '%s'".formatted(given, name),
-                    "check that this is the right cluster, then use --confirm " + name);
+                    "--confirm '%s' does not match the cluster name '%s'".formatted(given, name));
         }
         note(consequence);
         if (options.noInput || !environment.terminal()) {
             throw unconfirmed(
-                    "confirmation by name required, but the session is not interactive",
-                    "quorate %s --confirm %s".formatted(arguments(), name));
+                    "confirmation by name required, but the session is not interactive; run the"
+                            + " command on a terminal, or confirm in a script with --confirm "
+                            + name);
         }
         var answer = ask("Type the cluster name to confirm: ");
         if (answer == null || !answer.strip().equals(name)) {
-            throw unconfirmed("canceled", "run the same command again to retry");
+            throw unconfirmed("canceled");
         }
     }
 
@@ -229,12 +228,12 @@ public final class Terminal implements ProgressListener {
         return environment.input().readLine();
     }
 
-    private static OperatorException unconfirmed(String problem, String remedy) {
+    private OperatorException unconfirmed(String problem) {
         return new OperatorException(
                 Failure.UNCONFIRMED,
                 ErrorCode.UNCONFIRMED,
                 problem,
                 "Nothing was changed.",
-                remedy);
+                "quorate " + arguments());
     }
 }

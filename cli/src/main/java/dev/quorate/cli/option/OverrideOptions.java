@@ -40,6 +40,11 @@ public final class OverrideOptions {
         if (reason == null || reason.isBlank()) {
             throw new ParameterException(commandLine, "--override requires --reason");
         }
+        if (reason.equals("REASON")) {
+            throw new ParameterException(
+                    commandLine,
+                    "--reason: replace the placeholder REASON with your reason for the override");
+        }
         return Optional.of(reason);
     }
 }

@@ -3,7 +3,11 @@ package dev.quorate.app.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.cli.Shell;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,6 +17,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 
 class SpecLoaderTest {
     @TempDir Path directory;
@@ -57,6 +64,48 @@ class SpecLoaderTest {
                 .doesNotContain("error")
                 .satisfies(
                         err -> assertThat(err.contains("unencrypted over HTTP")).isEqualTo(warns));
+    }
+
+    /// Commands store even member counts, draining hosts and generated ports, and a restore stores
+    /// the version of its backup.
+    @ParameterizedTest
+    @CsvSource({
+        "1, 1, 3.6.16",
+        "2, 2, 3.6.16",
+        "2, 3, 3.6.16",
+        "4, 5, 3.7.3",
+        "6, 7, 3.6.16",
+        "3, 2, 3.6.16",
+        "3, 3, 3.5.1"
+    })
+    void acceptsTheStoredSpec(int members, int hosts, String version) throws Exception {
+        var shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+        var app = shell.environment().app();
+        try (var cluster = app.open("dev")) {
+            var grown =
+                    new LocalClusterSpec(
+                                    FreePorts.of(shell.home()),
+                                    LocalClusterSpec.portsOf(List.of(cluster.spec())))
+                            .withMoreLocalHosts(
+                                    cluster.spec(), hosts - 1, shell.home().resolve("data"));
+            var all = new ArrayList<>(grown.hosts());
+            if (hosts > members) {
+                all.add(all.removeLast().asDraining());
+            }
+            // Validating flags would require the etcd binary.
+            cluster.write(
+                    grown.withHosts(all)
+                            .withMembers(members)
+                            .withFlags(Map.of())
+                            .withVersion(EtcdVersion.reported(version).orElseThrow()));
+            var file = cluster.state().specFile();
+
+            assertThat(new SpecLoader(app, ProgressListener.NONE).readChange(file, cluster))
+                    .isEqualTo(cluster.spec());
+            assertThat(shell.run("host", "check", "-f", file.toString()).err())
+                    .contains("has no hosts that are reached over SSH");
+        }
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.quorate.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
+import dev.quorate.cli.Main;
 import dev.quorate.cli.Shell;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
@@ -10,6 +11,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
@@ -52,20 +54,106 @@ class RemedyTest {
     }
 
     @Test
-    void unconfirmedChangeSuggestsTheFullCommand() {
+    void unconfirmedChangeSuggestsTheCommandThatPrompts() {
         var paused = shell.run("cluster", "pause", "dev", "--reason", "moving the racks");
         var destroyed = shell.run("cluster", "destroy", "-c", "dev");
 
         assertThat(paused.exit()).isEqualTo(7);
         assertThat(paused.err())
                 .contains(
-                        "next:  quorate cluster pause dev --reason 'moving the racks' --yes"
+                        "next:  quorate cluster pause dev --reason 'moving the racks'"
                                 + System.lineSeparator());
         assertThat(destroyed.exit()).isEqualTo(7);
         assertThat(destroyed.err())
-                .contains(
-                        "next:  quorate cluster destroy -c dev --confirm dev"
-                                + System.lineSeparator());
+                .contains("next:  quorate cluster destroy -c dev" + System.lineSeparator());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--yes -c dev, -c dev",
+        "-y --no-input -c dev, -c dev",
+        "-yc dev, -c dev",
+        "-c dev --yes=true --confirm other, -c dev",
+        "--confirm=other -c dev, -c dev"
+    })
+    void repeatedCommandAsksForConfirmationAgain(String given, String suggested) {
+        var refused = shell.run(("cluster destroy " + given).split(" "));
+
+        assertThat(refused.exit()).isEqualTo(7);
+        assertThat(refused.err())
+                .endsWith("next:  quorate cluster destroy %s\n".formatted(suggested));
+    }
+
+    @Test
+    void rejectsThePlaceholderAsAReason() {
+        var refused =
+                shell.run("member stop -c dev --override quorum-margin --reason REASON".split(" "));
+
+        assertThat(refused.exit()).isEqualTo(2);
+        assertThat(refused.err()).contains("replace the placeholder REASON");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "''|quorate restore undo -c dev  # note|quorate restore undo -c dev --identity FILE"
+                        + "  # note",
+                "''|quorate dr drill -c plain|quorate dr drill -c plain",
+                "''|quorate dr drill -c unknown|quorate dr drill -c unknown",
+                "''|quorate cluster status -c dev|quorate cluster status -c dev",
+                "''|quorate restore run -c dev --from-file f --in-place|quorate restore run -c dev"
+                        + " --from-file f --in-place",
+                "--identity=a$b|quorate dr recover-quorum -c dev|quorate dr recover-quorum -c dev"
+                        + " --identity 'a$b'",
+                "--identity k|quorate restore plan -c dev --identity FILE --latest|quorate restore"
+                        + " plan -c dev --identity k --latest",
+                "--identity k -y|run the same command with --identity FILE  # note|quorate restore"
+                        + " undo -c dev --identity FILE  # note",
+                "--confirm dev|run the same command with --wait|quorate restore undo -c dev --wait",
+                "--wait|run the same command with --wait|quorate restore undo -c dev --wait",
+                "-y|run the same command with sudo|sudo quorate restore undo -c dev",
+                "''|run the same command with --override x --reason REASON|quorate restore undo -c"
+                        + " dev --override x --reason REASON"
+            })
+    void completesSuggestedCommands(String options, String remedy, String completed)
+            throws IOException {
+        shell.register("plain");
+        encryptBackups();
+        var arguments = ("restore undo -c dev " + options).split(" ");
+        var command =
+                Main.commandLine(shell.environment(), arguments)
+                        .parseArgs(arguments)
+                        .asCommandLineList()
+                        .getLast();
+
+        assertThat(command.<BaseCommand>getCommand().complete(remedy)).isEqualTo(completed);
+    }
+
+    @Test
+    void statusAndRunbookOfEncryptedClusterAskForTheIdentity() throws IOException {
+        encryptBackups();
+
+        assertThat(shell.run("cluster", "status", "dev", "-o", "json").out())
+                .contains("quorate dr recover-quorum -c dev --identity FILE");
+        assertThat(shell.run("dr", "runbook", "-c", "dev").out())
+                .contains("quorate dr recover-quorum -c dev --identity FILE\n")
+                .doesNotContain("--yes", "--confirm");
+    }
+
+    private void encryptBackups() throws IOException {
+        try (var cluster = shell.environment().app().open("dev")) {
+            var text =
+                    SpecWriter.yaml(cluster.spec())
+                            .replace(
+                                    "\n  backup:\n",
+                                    "\n"
+                                        + "  backup:\n"
+                                        + "    encryption: {recipients:"
+                                        + " [age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj]}\n");
+            cluster.write(
+                    new SpecReader(directory.resolve("store")).readStored("", text).orThrow());
+        }
     }
 
     @ParameterizedTest

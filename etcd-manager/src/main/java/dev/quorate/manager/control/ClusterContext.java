@@ -457,8 +457,12 @@ public record ClusterContext(
                                 && cancelsDestroy(new Intent.Reconcile())
                         ? "quorate cluster destroy %1$s  # to finish destroying it\nquorate cluster apply -c %1$s  # to keep the cluster"
                                 .formatted(name())
-                        : "run the interrupted command again\nquorate cluster destroy %s  # to give up instead"
-                                .formatted(name()));
+                        : "quorate %s  # resume it\nquorate cluster destroy %s  # or abandon it"
+                                .formatted(
+                                        operation.intent() instanceof Intent.Create
+                                                ? "ops resume " + operation.id()
+                                                : operation.command(),
+                                        name()));
     }
 
     static void mergeAppliedIndexes(Map<MemberId, Long> indexes, ClusterView view) {

@@ -42,6 +42,9 @@ record PlanContext(
     /// of the time is for reading a large log at startup.
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+    /// The sentence that precedes a command with `--override quorum-margin`.
+    static final String OUTAGE = "check that clients can tolerate an outage, then run:\n";
+
     /// The slowest expected transfer rate to a learner, in bytes per second.
     private static final long TRANSFER_FLOOR = 5_000_000;
 

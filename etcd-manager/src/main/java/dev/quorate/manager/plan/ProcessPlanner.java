@@ -149,13 +149,14 @@ record ProcessPlanner(PlanContext context) {
             return decision;
         }
         var meant =
-                "quorate member %s %s -c %s --override quorum-margin --reason TEXT  # to accept the outage"
-                        .formatted(
-                                context.operation().intent() instanceof Intent.Restart
-                                        ? "restart"
-                                        : "stop",
-                                String.join(" ", requestedMembers(step)),
-                                context.spec().name());
+                PlanContext.OUTAGE
+                        + "quorate member %s %s -c %s --override quorum-margin --reason REASON"
+                                .formatted(
+                                        context.operation().intent() instanceof Intent.Restart
+                                                ? "restart"
+                                                : "stop",
+                                        String.join(" ", requestedMembers(step)),
+                                        context.spec().name());
         return new Refuse(
                 refuse.code(),
                 refuse.problem(),

@@ -35,6 +35,11 @@ record QuorumLossDiagnosis(PlanContext context) {
         return alive >= need ? unconfirmed() : lost();
     }
 
+    private String recoverQuorum() {
+        var spec = context.spec();
+        return RestoreSuggestion.withIdentity("quorate dr recover-quorum -c " + spec.name(), spec);
+    }
+
     /// Returns the host of each voter. Without a member list, uses the hosts that have an identity
     /// record or are unreachable, because the spec may list more members than exist.
     private List<Optional<HostView>> voterHosts() {
@@ -72,8 +77,8 @@ record QuorumLossDiagnosis(PlanContext context) {
                                 ? "quorate cluster status -c %1$s\n"
                                         + "quorate member logs MEMBER -c %1$s"
                                 : "quorate host check -c %1$s\n"
-                                        + "quorate dr recover-quorum -c %1$s  # if the hosts are"
-                                        + " lost")
+                                        + recoverQuorum()
+                                        + "  # if the hosts are lost")
                         .formatted(name));
     }
 
@@ -113,8 +118,8 @@ record QuorumLossDiagnosis(PlanContext context) {
                                                 .formatted(String.join(", ", gone)),
                                 others),
                 "recover the hosts of the missing members with their data\n"
-                        + "quorate dr recover-quorum -c %s  # if they cannot be recovered\n"
-                                .formatted(spec.name())
+                        + recoverQuorum()
+                        + "  # if they cannot be recovered\n"
                         + RestoreSuggestion.latest(spec)
                         + "  # or restore into a new cluster");
     }

@@ -313,8 +313,9 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                 ? new Refuse(
                         refuse.code(),
                         refuse.problem(),
-                        upgradeCommand()
-                                + " --override quorum-margin --reason TEXT  # to accept the outage")
+                        PlanContext.OUTAGE
+                                + upgradeCommand()
+                                + " --override quorum-margin --reason REASON")
                 : decision;
     }
 

@@ -48,7 +48,7 @@ record SplitBrainCheck(PlanContext context) {
                 ErrorCode.SPLIT_BRAIN,
                 "split brain: two clusters each have a quorum and may have writes that the other lacks (%s)"
                         .formatted(conflict),
-                "decide which cluster to keep, then run for each member of the other:\nquorate member stop MEMBER -c %1$s --override quorum-margin --reason split\nquorate member replace MEMBER -c %1$s"
+                "check which cluster has the writes to keep, then run for each member of the other:\nquorate member stop MEMBER -c %1$s --override quorum-margin --reason REASON\nquorate member replace MEMBER -c %1$s"
                         .formatted(context.spec().name()));
     }
 }

@@ -24,7 +24,7 @@ record TeardownPlanner(PlanContext context) {
                         refuse.code(),
                         refuse.problem(),
                         refuse.remedy()
-                                + "\nquorate cluster destroy %s --override unreachable-hosts --reason lost  # only if the host is lost"
+                                + "\nif the host is lost, check that it is powered off or cut off from the clients, then run:\nquorate cluster destroy %s --override unreachable-hosts --reason REASON"
                                         .formatted(context.spec().name()));
             }
             if (host.running() && host.owned()) {

@@ -66,8 +66,8 @@ public interface LockManager {
                                 Text.time(holder.since())),
                 "Nothing was changed.",
                 holder.yields() || !holder.onThisMachine()
-                        ? "run the same command again with --wait"
-                        : "run the same command again with --wait\nkill %d  # to stop the other command instead"
+                        ? "run the same command with --wait"
+                        : "run the same command with --wait\nkill %d  # to stop the other command instead"
                                 .formatted(holder.pid()));
     }
 

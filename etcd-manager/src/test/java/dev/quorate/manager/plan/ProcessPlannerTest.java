@@ -69,7 +69,10 @@ class ProcessPlannerTest {
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_MARGIN);
         assertThat(((Refuse) decision).remedy())
-                .startsWith("quorate member restart c-1 -c c --override");
+                .startsWith(
+                        "check that clients can tolerate an outage, then run:\n"
+                            + "quorate member restart c-1 -c c --override quorum-margin --reason"
+                            + " REASON");
     }
 
     @Test

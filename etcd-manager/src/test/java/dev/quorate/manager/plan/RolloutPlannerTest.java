@@ -81,7 +81,10 @@ class RolloutPlannerTest {
                                 .problem())
                 .endsWith("c-4 is a learner");
         assertThat(((Refuse) preview(Shape.of(HEALTHY), "3.7.3", 6).end()).remedy())
-                .startsWith("quorate cluster upgrade 3.7.3 -c c --override quorum-margin");
+                .startsWith(
+                        "check that clients can tolerate an outage, then run:\n"
+                            + "quorate cluster upgrade 3.7.3 -c c --override quorum-margin --reason"
+                            + " REASON");
     }
 
     @Test

@@ -184,10 +184,18 @@ public record ControlPlane(List<Node> nodes) {
         for (var former : cluster.knownMembers().former()) {
             var address = URI.create(former.endpoint()).getHost();
             if (!formerAreOff && nodes.stream().noneMatch(node -> node.hasAddress(address))) {
-                throw incomplete(
-                        cluster,
-                        "no host in the spec runs the member at %s, which vanished from the member list and may still have its data; if it is gone for good, add --override unreachable-hosts --reason lost"
-                                .formatted(former.endpoint()));
+                var refusal =
+                        incomplete(
+                                cluster,
+                                "no host in the spec runs the member at %s, which vanished from the member list and may still have its data"
+                                        .formatted(former.endpoint()));
+                throw refusal.withRemedy(
+                        refusal.remedy()
+                                + "\n"
+                                + "if that node is lost, check that it is powered off or cut off"
+                                + " from the clients, then run:\n"
+                                + "run the same command with --override unreachable-hosts --reason"
+                                + " REASON");
             }
         }
         var members =

@@ -30,7 +30,7 @@ public final class EncryptedBody {
                     "cannot decrypt %s without an identity: it is encrypted for %s"
                             .formatted(describe(segment), recipients(segment)),
                     "Nothing was read or written.",
-                    "repeat the command with --identity FILE  # the private key of one of these"
+                    "run the same command with --identity FILE  # the private key of one of these"
                             + " recipients");
         }
         try {
@@ -46,7 +46,7 @@ public final class EncryptedBody {
                     "cannot decrypt %s with the given identities: it is encrypted for %s"
                             .formatted(describe(segment), recipients(segment)),
                     "Nothing was read or written.",
-                    "repeat the command with --identity FILE  # the private key of one of these"
+                    "run the same command with --identity FILE  # the private key of one of these"
                             + " recipients",
                     failure);
         }

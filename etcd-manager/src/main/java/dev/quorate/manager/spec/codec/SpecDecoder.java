@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Decodes a YAML document into a spec and collects all validation problems.
 public final class SpecDecoder {
@@ -189,6 +190,7 @@ public final class SpecDecoder {
         var settings = etcd.settings(knownFlags);
         refuseChange(section, version.orElse(EtcdVersion.DEFAULT));
         if (origin == SpecOrigin.USER
+                && current.filter(now -> now.members() > now.hosts().size()).isEmpty()
                 && members.isPresent()
                 && hosts.isPresent()
                 && members.get() > hosts.get().size()) {
@@ -260,7 +262,11 @@ public final class SpecDecoder {
 
     private EtcdVersion version(Scalar value) {
         // A drill may run the binaries of an external cluster, whatever their version.
-        var stored = EtcdVersion.reported(value.text()).filter(_ -> origin == SpecOrigin.STORED);
+        var stored =
+                EtcdVersion.reported(value.text())
+                        .filter(given ->
+                                origin == SpecOrigin.STORED
+                                        || unchanged(ClusterSpec::version, given));
         if (stored.isPresent()) {
             return stored.get();
         }
@@ -280,9 +286,18 @@ public final class SpecDecoder {
         return version;
     }
 
+    /// Returns whether the cluster already has this value. Commands store values that a user may
+    /// not choose, such as the 2 members that remain after a removal, and a copy of the stored spec
+    /// must stay valid.
+    private <T> boolean unchanged(Function<ClusterSpec, T> field, T value) {
+        return current.map(field).filter(value::equals).isPresent();
+    }
+
     private int members(Scalar value) {
         var members = new IntegerText(1, MEMBERS_MAX).read(value);
-        if (origin == SpecOrigin.USER && members % 2 == 0) {
+        if (origin == SpecOrigin.USER
+                && members % 2 == 0
+                && !unchanged(ClusterSpec::members, members)) {
             throw new IllegalArgumentException(
                     "%d members tolerate no more failures than %d".formatted(members, members - 1));
         }

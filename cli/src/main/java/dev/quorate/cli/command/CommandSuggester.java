@@ -1,0 +1,92 @@
+package dev.quorate.cli.command;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.plan.RestoreSuggestion;
+
+import picocli.CommandLine;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Completes suggested commands with what only the command line knows: the arguments of the running
+/// command, and its identity files.
+record CommandSuggester(CommandLine commandLine, Environment environment) {
+    /// The phrase with which lower layers ask for the running command with one more option.
+    private static final Pattern REPEAT =
+            Pattern.compile("(?m)^run the same command with (sudo|(--\\S+).*?)(?=$|  #)");
+
+    private static final String IDENTITY = "--identity";
+
+    /// Returns the quoted arguments without the options that answer or suppress a prompt. A
+    /// suggested command may run much later, when its plan has changed, so it must ask again.
+    String arguments() {
+        return argumentsWithout("--confirm");
+    }
+
+    /// @param option an option with a value to omit as well
+    private String argumentsWithout(String option) {
+        var kept = new ArrayList<String>();
+        var words = commandLine.getParseResult().originalArgs().iterator();
+        while (words.hasNext()) {
+            var word = words.next();
+            var name = word.split("=", 2)[0];
+            if (word.equals("--")) {
+                kept.add(word);
+                words.forEachRemaining(kept::add);
+            } else if (name.equals("--confirm") || name.equals(option)) {
+                if (word.equals(name) && words.hasNext()) {
+                    words.next();
+                }
+            } else if (!name.matches("--yes|-y|--no-input")) {
+                // Short options can be combined, as in -vy.
+                kept.add(word.replaceFirst("^(-v*)y", "$1"));
+            }
+        }
+        return ShellText.arguments(kept).strip();
+    }
+
+    /// Returns the remedy with commands that run as printed.
+    String complete(String remedy) {
+        var given = commandLine.getParseResult().matchedOption(IDENTITY);
+        var identities =
+                (given == null ? List.<String>of() : given.originalStringValues())
+                        .stream().flatMap(file -> List.of(IDENTITY, file).stream()).toList();
+        var completed =
+                identities.isEmpty()
+                        ? RestoreSuggestion.withIdentity(remedy, this::encrypted)
+                        : RestoreSuggestion.withIdentity(remedy, ShellText.arguments(identities));
+        return REPEAT.matcher(completed)
+                .replaceAll(phrase -> Matcher.quoteReplacement(repeat(phrase)));
+    }
+
+    private String repeat(MatchResult phrase) {
+        var option = phrase.group(2);
+        if (option == null) {
+            return "sudo quorate " + arguments();
+        }
+        var spec = commandLine.getCommandSpec().findOption(option);
+        return spec == null || (spec.arity().max() == 0 && !spec.originalStringValues().isEmpty())
+                ? "quorate " + arguments()
+                : "quorate %s %s"
+                        .formatted(
+                                option.equals(IDENTITY) ? argumentsWithout(IDENTITY) : arguments(),
+                                phrase.group(1));
+    }
+
+    private boolean encrypted(String name) {
+        var app = environment.app();
+        try (var cluster = app.open(name)) {
+            return !cluster.spec().backup().recipients().isEmpty();
+        } catch (OperatorException | IOException _) {
+            // The suggested command asks for an identity if it needs one.
+            return false;
+        } finally {
+            app.close();
+        }
+    }
+}
