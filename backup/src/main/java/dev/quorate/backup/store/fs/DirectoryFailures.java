@@ -69,7 +69,7 @@ final class DirectoryFailures {
         return failure(
                 ErrorCode.STORE_MISSING,
                 "the backup store %s does not exist or is not a directory".formatted(root),
-                "check the path and that its disk is mounted\nmkdir -m 700 -p %s  # to create a new store"
+                "check the path and that its disk is mounted, then run the command again\nmkdir -m 700 -p %s  # to create a new store"
                         .formatted(root),
                 null);
     }
@@ -88,7 +88,7 @@ final class DirectoryFailures {
                 ErrorCode.STORE_MISSING,
                 "cannot create the backup store %s: %s does not exist"
                         .formatted(root, root.getParent()),
-                "check the path and that its disk is mounted\nmkdir -m 700 -p %s  # to create a new store"
+                "check the path and that its disk is mounted, then run the command again\nmkdir -m 700 -p %s  # to create a new store"
                         .formatted(root),
                 null);
     }

@@ -1,0 +1,86 @@
+package dev.quorate.tests.gameday;
+
+import dev.quorate.tests.fixture.MemberProcess;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.servers.Fleet;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.nio.file.Path;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/// Plays game days. `-Dgameday.seeds=3,10-20` replaces the seeds of whichever test runs, and
+/// `-Dgameday.verbose=true` prints the transcripts of successful seeds too.
+class GameDayIT {
+    @RegisterExtension final Quorate quorate = Quorate.forEachTest();
+
+    @TempDir Path root;
+
+    @AfterEach
+    void killMembers() {
+        MemberProcess.killAll(root);
+    }
+
+    static LongStream defaultSeeds() {
+        return seeds("1,2");
+    }
+
+    static LongStream moreSeeds() {
+        return seeds("3-10");
+    }
+
+    static LongStream serverSeeds() {
+        return seeds("1,2");
+    }
+
+    private static LongStream seeds(String fixed) {
+        return Stream.of(System.getProperty("gameday.seeds", fixed).split(","))
+                .map(range -> range.split("-"))
+                .flatMapToLong(ends ->
+                        LongStream.rangeClosed(
+                                Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1])));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("defaultSeeds")
+    void printedCommandsRecoverTheCluster(long seed) {
+        play(seed, new Site.Local(root.resolve("data")));
+    }
+
+    @Tag("full")
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("moreSeeds")
+    void printedCommandsRecoverFromMoreDisasters(long seed) {
+        play(seed, new Site.Local(root.resolve("data")));
+    }
+
+    @Tag("full")
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("serverSeeds")
+    void printedCommandsRecoverServers(long seed) throws Exception {
+        play(seed, new Site.Servers(Fleet.shared().reset()));
+    }
+
+    @SuppressWarnings("SystemOut")
+    private void play(long seed, Site site) {
+        var scenario = Scenario.of(seed);
+        var manager = new Manager(quorate);
+        try (var day = new GameDay(scenario, site, quorate, manager, root)) {
+            System.out.printf("%s: %s%n", scenario, day.play());
+        } catch (Exception | AssertionError failure) {
+            throw new AssertionError(
+                    "%s%nReplay with -Dgameday.seeds=%d%n%s%n%s"
+                            .formatted(scenario, seed, failure, manager.transcript()),
+                    failure);
+        }
+        if (Boolean.getBoolean("gameday.verbose")) {
+            System.out.println(manager.transcript());
+        }
+    }
+}

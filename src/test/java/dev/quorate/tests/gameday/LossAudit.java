@@ -1,0 +1,66 @@
+package dev.quorate.tests.gameday;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/// Checks by revision that every lost write was announced in a confirmed plan.
+final class LossAudit {
+    private static final Pattern TARGET = Pattern.compile("(?m)^Target +revision (\\d+)");
+
+    private static final Pattern LOSS =
+            Pattern.compile(
+                    "(?m)^Discards +[^0\\s]|^Data loss +(?!none)\\S|^Note +Writes .* are lost");
+
+    /// Half of the amount by which a restore raises the revision.
+    private static final long HALF_BUMP = 500_000_000;
+
+    /// The revisions that a plan gave up.
+    private record Announcement(long after, long before) {}
+
+    private final List<Announcement> announcements = new ArrayList<>();
+    private Set<String> lost = Set.of();
+
+    /// Records a plan. It covers the writes after its target, but not those that the restored
+    /// cluster acknowledges later.
+    ///
+    /// @param acknowledged the highest revision that was acknowledged before the command started
+    void confirmed(String plan, long acknowledged) {
+        var target = TARGET.matcher(plan);
+        if (target.find() && LOSS.matcher(plan).find()) {
+            announcements.add(
+                    new Announcement(Long.parseLong(target.group(1)), acknowledged + HALF_BUMP));
+        }
+    }
+
+    /// Returns the revisions that were lost since the last call without an announcement. A write
+    /// that has come back in the meantime needs a new announcement to be lost again.
+    ///
+    /// @param acknowledged the revision of each acknowledged key
+    /// @param present the revision of each key in the cluster
+    List<Long> unannounced(Map<String, Long> acknowledged, Map<String, Long> present) {
+        var missing = new HashSet<>(acknowledged.keySet());
+        missing.removeIf(key -> acknowledged.get(key).equals(present.get(key)));
+        var unannounced =
+                missing.stream()
+                        .filter(key -> !lost.contains(key))
+                        .map(acknowledged::get)
+                        .filter(revision ->
+                                announcements.stream()
+                                        .noneMatch(plan ->
+                                                plan.after() < revision
+                                                        && revision < plan.before()))
+                        .sorted()
+                        .toList();
+        lost = missing;
+        announcements.clear();
+        return unannounced;
+    }
+
+    int lost() {
+        return lost.size();
+    }
+}

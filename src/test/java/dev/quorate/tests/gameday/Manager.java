@@ -1,0 +1,140 @@
+package dev.quorate.tests.gameday;
+
+import dev.quorate.cli.Main;
+import dev.quorate.cli.command.Environment;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Directories;
+import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.RunningCommand;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The machine that runs Quorate: its commands, its daemon and its state. It keeps a transcript.
+final class Manager {
+    /// The exit code after SIGKILL.
+    static final int KILLED = 137;
+
+    private final Quorate quorate;
+    private final StringBuilder transcript = new StringBuilder();
+    private final long began = System.nanoTime();
+    private @Nullable RunningCommand daemon;
+
+    Manager(Quorate quorate) {
+        this.quorate = quorate;
+    }
+
+    void log(String text) {
+        transcript.append(
+                "[%3ds] %s\n".formatted((System.nanoTime() - began) / 1_000_000_000, text));
+    }
+
+    String transcript() {
+        return transcript.toString();
+    }
+
+    private CommandRun logged(CommandRun run) {
+        // Progress bars redraw their line.
+        var err = run.err().replaceAll("(?m)^.*\\r|\\e\\[[0-9;]*[A-Za-z]", "");
+        log(
+                "$ quorate %s: exit %d\n%s"
+                        .formatted(
+                                run.command(),
+                                run.exitCode(),
+                                (run.out() + err).indent(7).stripTrailing()));
+        return new CommandRun(run.command(), run.exitCode(), run.out(), err);
+    }
+
+    /// Runs a command on a terminal and confirms its prompts.
+    CommandRun run(List<String> command) {
+        return logged(
+                new InProcessCli(quorate.home())
+                        .confirming("prod", command.toArray(String[]::new)));
+    }
+
+    /// Returns whether a command asks for confirmation.
+    static boolean prompts(List<String> command) {
+        return has(command, "--yes");
+    }
+
+    private static boolean has(List<String> command, String option) {
+        var words = command.toArray(String[]::new);
+        var parsed = Main.commandLine(Environment.ofProcess(), words).parseArgs(words);
+        return parsed.asCommandLineList().getLast().getCommandSpec().findOption(option) != null;
+    }
+
+    /// Confirms a command in advance, and kills it once it has written some journal lines or has
+    /// closed its operation. A command that ends earlier is not killed.
+    CommandRun kill(List<String> command, int lines) throws IOException, InterruptedException {
+        var words = new ArrayList<>(command);
+        words.addAll(has(command, "--confirm") ? List.of("--confirm", "prod") : List.of("--yes"));
+        var before = journal();
+        var running = quorate.start(words.toArray(String[]::new));
+        if (running.awaitCondition(
+                () -> {
+                    var now = journal();
+                    return now.size() >= before.size() + lines || closed(now) > closed(before);
+                })) {
+            running.kill();
+            log("killed after %d journal lines".formatted(journal().size() - before.size()));
+        }
+        return logged(running.await());
+    }
+
+    private static long closed(List<String> journal) {
+        return journal.stream().filter(line -> line.contains("\"type\":\"CLOSED\"")).count();
+    }
+
+    private List<String> journal() throws IOException {
+        var lines = new ArrayList<String>();
+        var directory = quorate.home().resolve("clusters/prod/journal");
+        if (Files.isDirectory(directory)) {
+            try (var files = Files.newDirectoryStream(directory, "*.jsonl")) {
+                for (var file : files) {
+                    lines.addAll(
+                            new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                                    .lines()
+                                    .toList());
+                }
+            }
+        }
+        return lines;
+    }
+
+    void startDaemon() throws IOException {
+        daemon = quorate.start("daemon", "run", "--listen", "off");
+    }
+
+    /// Copies the state, as a backup of the machine does, without regard to running commands.
+    void copyState(Path copy) throws IOException, InterruptedException {
+        Directories.delete(copy);
+        copy(quorate.home(), copy);
+    }
+
+    /// Kills the daemon and deletes the state. The new machine uses the same path.
+    void loseState() throws IOException {
+        if (daemon != null) {
+            daemon.kill();
+            log("the daemon's log:\n" + (daemon.output() + daemon.errors()).indent(7));
+            daemon = null;
+        }
+        Directories.delete(quorate.home());
+    }
+
+    void rollBackState(Path copy) throws IOException, InterruptedException {
+        loseState();
+        copy(copy, quorate.home());
+    }
+
+    /// Ignores the exit code, because the daemon's temporary files may vanish during the copy.
+    private static void copy(Path from, Path to) throws IOException, InterruptedException {
+        var _ = new ProcessBuilder("cp", "-a", from.toString(), to.toString()).start().waitFor();
+    }
+}

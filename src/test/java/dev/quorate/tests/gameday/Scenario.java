@@ -1,0 +1,175 @@
+package dev.quorate.tests.gameday;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+
+/// The history and the disasters that a seed stands for.
+///
+/// @param daemon whether a daemon archives and repairs, until the manager's state is lost or rolled
+///   back
+/// @param copiedAt the index of the step before which the state is copied for
+///   [Kind#STATE_ROLLED_BACK]
+record Scenario(
+        long seed,
+        boolean encrypted,
+        boolean daemon,
+        List<Step> history,
+        int copiedAt,
+        Disaster first,
+        Timing timing,
+        Optional<Disaster> second) {
+
+    /// An event in the life of a cluster.
+    enum Step {
+        LARGE_VALUES,
+        COMPACT,
+        BACKUP,
+        DEFRAG,
+        RESTART,
+        CHANGE_SPEC,
+        REPLACE,
+        SCALE,
+        UPGRADE,
+        ROTATE_CA,
+        RESTORE,
+        /// An in-place restore and its undo.
+        UNDO
+    }
+
+    enum Kind {
+        MINORITY_LOST,
+        MAJORITY_LOST,
+        ALL_LOST,
+        KILLED,
+        STATE_LOST,
+        STATE_ROLLED_BACK,
+        STORE_DOWN
+    }
+
+    /// When the second disaster strikes.
+    enum Timing {
+        /// Before the operator arrives.
+        TOGETHER,
+        /// After the operator's first change was killed halfway.
+        DURING_RECOVERY,
+        AFTER_RECOVERY
+    }
+
+    /// @param operation the operation that [Kind#KILLED] interrupts
+    /// @param whole whether members lose their whole directory or server, and not only etcd's files
+    record Disaster(Kind kind, Step operation, boolean whole) {
+        @Override
+        public String toString() {
+            return switch (kind) {
+                case KILLED -> "KILLED in " + operation;
+                case MINORITY_LOST, MAJORITY_LOST, ALL_LOST -> kind + (whole ? " entirely" : "");
+                case STATE_LOST, STATE_ROLLED_BACK, STORE_DOWN -> kind.toString();
+            };
+        }
+    }
+
+    private static final List<Step> INTERRUPTED =
+            List.of(
+                    Step.RESTORE,
+                    Step.RESTORE,
+                    Step.UNDO,
+                    Step.REPLACE,
+                    Step.SCALE,
+                    Step.UPGRADE,
+                    Step.ROTATE_CA);
+
+    private static final List<Kind> FIRST =
+            List.of(
+                    Kind.MINORITY_LOST,
+                    Kind.MAJORITY_LOST,
+                    Kind.MAJORITY_LOST,
+                    Kind.ALL_LOST,
+                    Kind.KILLED,
+                    Kind.KILLED,
+                    Kind.KILLED,
+                    Kind.STATE_LOST,
+                    Kind.STATE_ROLLED_BACK,
+                    Kind.STORE_DOWN);
+
+    private static final List<Kind> SECOND =
+            List.of(
+                    Kind.MINORITY_LOST,
+                    Kind.MAJORITY_LOST,
+                    Kind.ALL_LOST,
+                    Kind.KILLED,
+                    Kind.STATE_LOST,
+                    Kind.STATE_LOST,
+                    Kind.STATE_ROLLED_BACK,
+                    Kind.STATE_ROLLED_BACK,
+                    Kind.STORE_DOWN);
+
+    private static final Set<Kind> REPEATABLE =
+            Set.of(Kind.MINORITY_LOST, Kind.MAJORITY_LOST, Kind.ALL_LOST, Kind.KILLED);
+
+    static Scenario of(long seed) {
+        var random = new SplittableRandom(seed);
+        var first = disaster(pick(random, FIRST), random);
+        var next = disaster(pick(random, SECOND), random);
+        while (next.kind() == first.kind() && !REPEATABLE.contains(next.kind())) {
+            next = disaster(pick(random, SECOND), random);
+        }
+        if (first.kind() == Kind.STORE_DOWN && next.kind() == Kind.KILLED) {
+            // Several operations need the store to begin.
+            next = first;
+            first = disaster(Kind.KILLED, random);
+        }
+        // An outage of the store matters only if something else happens during it.
+        var outage = first.kind() == Kind.STORE_DOWN || next.kind() == Kind.STORE_DOWN;
+        var second = Optional.of(next).filter(_ -> outage || random.nextInt(5) > 0);
+        var timing = outage ? Timing.TOGETHER : pick(random, List.of(Timing.values()));
+        if (next.kind() == Kind.KILLED
+                && (timing == Timing.TOGETHER || first.kind() == Kind.KILLED)) {
+            // No operation begins on a broken cluster, so the recovery is what is killed.
+            timing = Timing.DURING_RECOVERY;
+        }
+        var steps = new ArrayList<>(List.of(Step.values()));
+        Collections.shuffle(steps, random);
+        var disasters = List.of(first, next);
+        // There is only one version to upgrade to.
+        if (disasters.stream()
+                .anyMatch(each -> each.kind() == Kind.KILLED && each.operation() == Step.UPGRADE)) {
+            steps.remove(Step.UPGRADE);
+        }
+        var history = List.copyOf(steps.subList(0, random.nextInt(2, 5)));
+        return new Scenario(
+                seed,
+                random.nextInt(5) > 0,
+                random.nextInt(4) == 0,
+                history,
+                random.nextInt(history.size()),
+                first,
+                timing,
+                second);
+    }
+
+    private static Disaster disaster(Kind kind, RandomGenerator random) {
+        return new Disaster(kind, pick(random, INTERRUPTED), random.nextBoolean());
+    }
+
+    static <T> T pick(RandomGenerator random, List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    @Override
+    public String toString() {
+        return "seed %d (%s%s): %s, state copied before step %d; %s%s"
+                .formatted(
+                        seed,
+                        encrypted ? "encrypted" : "not encrypted",
+                        daemon ? ", daemon" : "",
+                        history,
+                        copiedAt + 1,
+                        first,
+                        second.map(next -> ", then %s %s".formatted(timing, next)).orElse(""));
+    }
+}
