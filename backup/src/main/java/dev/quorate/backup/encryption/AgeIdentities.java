@@ -42,10 +42,21 @@ public final class AgeIdentities {
         this.keys = List.copyOf(keys);
     }
 
-    /// Reads an identity file as age does: one key per line, ignoring blank lines and `#` comments.
+    /// Reads identity files as age does: one key per line, ignoring blank lines and `#` comments.
     ///
     /// @throws OperatorException with the file and line, but never the secret content
-    public static AgeIdentities read(Path file) throws IOException {
+    public static AgeIdentities read(Path... files) throws IOException {
+        var keys = new ArrayList<RecipientStanzaReader>();
+        var texts = new ArrayList<String>();
+        for (var file : files) {
+            var identities = readFile(file);
+            keys.addAll(identities.keys);
+            texts.addAll(identities.texts);
+        }
+        return new AgeIdentities(keys, texts);
+    }
+
+    private static AgeIdentities readFile(Path file) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw refused(file + " does not exist or is not a regular file", IDENTITY_REMEDY);
         }

@@ -137,6 +137,15 @@ class AgeEncryptionTest {
         assertThat(sink.size()).isZero();
     }
 
+    @Test
+    void readsIdentitiesFromSeveralFiles() throws IOException {
+        var first = Files.writeString(directory.resolve("first"), ANNE_IDENTITY);
+        var second = Files.writeString(directory.resolve("second"), BEN_IDENTITY);
+
+        assertThat(AgeIdentities.read(first, second).recipients())
+                .isEqualTo(new AgeRecipients(List.of(ANNE, BEN)));
+    }
+
     private byte[] decrypt(byte[] encrypted, String identities) throws IOException {
         var file = Files.writeString(directory.resolve("identities"), identities);
         try (var opened = AgeIdentities.read(file).decrypt(new ByteArrayInputStream(encrypted))) {

@@ -15,7 +15,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -78,13 +77,10 @@ public final class DaemonInstallCommand extends BaseCommand {
 
     private List<String> daemonArguments() throws IOException {
         var arguments = new ArrayList<>(server.arguments());
-        if (!identity.arguments().isEmpty()) {
-            // An unusable file is reported now, not after the unit has been installed.
-            var _ = identity.identities();
-            arguments.addAll(
-                    List.of(
-                            "--identity",
-                            Path.of(identity.arguments().getLast()).toAbsolutePath().toString()));
+        // An unusable file is reported now, not after the unit has been installed.
+        var _ = identity.identities();
+        for (var file : identity.files()) {
+            arguments.addAll(List.of("--identity", file.toAbsolutePath().toString()));
         }
         return arguments;
     }

@@ -3,11 +3,11 @@ package dev.quorate.cli.option;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.restore.plan.TrustedSigners;
 
-import org.jspecify.annotations.Nullable;
-
 import picocli.CommandLine.Option;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The option that trusts the signing key of a cluster that is not in the state directory.
 public final class TrustOption {
@@ -16,17 +16,21 @@ public final class TrustOption {
             paramLabel = "FINGERPRINT",
             description =
                     "Fingerprint of the signing key to trust, for a cluster that is not in the"
-                            + " state directory.")
-    private @Nullable String fingerprint;
+                            + " state directory. Repeatable.")
+    private List<String> fingerprints = new ArrayList<>();
+
+    public List<String> fingerprints() {
+        return List.copyOf(fingerprints);
+    }
 
     /// Returns the option as command-line arguments, if it was given.
     public List<String> arguments() {
-        return fingerprint == null ? List.of() : List.of("--trust", fingerprint);
+        return fingerprints.stream().flatMap(text -> Stream.of("--trust", text)).toList();
     }
 
     public TrustedSigners of(BackupScope scope) {
-        if (fingerprint != null) {
-            return new TrustedSigners.Fingerprint(fingerprint);
+        if (!fingerprints.isEmpty()) {
+            return new TrustedSigners.Fingerprints(fingerprints());
         }
         return scope.cluster().isPresent()
                 ? new TrustedSigners.Known(scope.trustedKey().orElseThrow())

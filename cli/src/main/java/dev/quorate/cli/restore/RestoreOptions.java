@@ -28,7 +28,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -156,11 +155,14 @@ final class RestoreOptions {
             options.put("--cluster", List.of("-c", cluster));
         }
         for (var given : commandLine.getParseResult().matchedOptions()) {
-            var words = new ArrayList<>(List.of(given.longestName()));
-            if (given.arity().max() > 0) {
-                words.addAll(given.originalStringValues());
-            }
-            options.putIfAbsent(given.longestName(), words);
+            var name = given.longestName();
+            options.putIfAbsent(
+                    name,
+                    given.arity().max() == 0
+                            ? List.of(name)
+                            : given.originalStringValues().stream()
+                                    .flatMap(value -> Stream.of(name, value))
+                                    .toList());
         }
         options.keySet()
                 .removeAll(

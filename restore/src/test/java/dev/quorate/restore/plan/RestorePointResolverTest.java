@@ -364,7 +364,9 @@ class RestorePointResolverTest {
 
     @Test
     void selectsBackupSignedByTrustedFingerprint() throws Exception {
-        var trust = new TrustedSigners.Fingerprint(FOREIGN.verifyingKey().fingerprint());
+        var trust =
+                new TrustedSigners.Fingerprints(
+                        List.of("SHA256:x", FOREIGN.verifyingKey().fingerprint()));
 
         var taken = chosen(among(trust, backup(1, by(FOREIGN))), new RestoreTarget.Latest());
 
@@ -375,7 +377,7 @@ class RestorePointResolverTest {
     void refusesUnsignedBackupRegardlessOfTrust() throws Exception {
         var unsigned = backup(1, new SignatureStatus.Unsigned());
 
-        for (var trust : List.of(ours(), new TrustedSigners.Fingerprint("SHA256:x"))) {
+        for (var trust : List.of(ours(), new TrustedSigners.Fingerprints(List.of("SHA256:x")))) {
             assertThat(refusal(among(trust, unsigned), new RestoreTarget.Latest()).failure())
                     .isEqualTo(Failure.MISMATCH);
         }
