@@ -1,5 +1,6 @@
 package dev.quorate.app;
 
+import java.util.Optional;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -40,6 +41,7 @@ public final class AppContext {
     private final Map<String, String> variables;
     private final InstantSource clock;
     private final SharedStates shared = new SharedStates();
+ private volatile @Nullable StateDirectory opened;
 
     /// @param variables the environment variables of the process
     public AppContext(Map<String, String> variables, InstantSource clock) {
@@ -74,9 +76,15 @@ public final class AppContext {
     /// Returns the state that `$QUORATE_STATE` names, or else the state in [#stateRoot].
     public StateDirectory stateDirectory() throws IOException {
         var url = variables.getOrDefault(EtcdStateSettings.URL, "");
-        return (url.isEmpty() ? StateDirectory.open(stateRoot()) : stateDirectory(url))
-                .requireCurrent();
-    }
+        var directory = url.isEmpty() ? StateDirectory.open(stateRoot()) : stateDirectory(url);
+ opened = directory.requireCurrent();
+ return directory;
+ }
+
+ /// Returns the state if [#stateDirectory()] has opened it.
+ public Optional<StateDirectory> openedState() {
+ return Optional.ofNullable(opened);
+ }
 
     /// Returns the state at an `etcd://` URL. The connection stays open until [#close].
     public StateDirectory stateDirectory(String url) throws IOException {
@@ -171,7 +179,7 @@ public final class AppContext {
                 names.isEmpty()
                         ? "quorate cluster adopt NAME --discover  # back up the etcd on this"
                                 + " machine\n"
-                                + "quorate cluster create NAME --local 3  # or create a cluster"
+                                + "quorate cluster create NAME --local 3  # or create a cluster\n" + ClusterRegistry.RECOVER_MANAGER
                         : "add -c NAME to the command, for example -c " + names.getFirst());
     }
 

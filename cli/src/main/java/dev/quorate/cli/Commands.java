@@ -1,5 +1,6 @@
 package dev.quorate.cli;
 
+import dev.quorate.cli.restore.DrRecoverManagerCommand;
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonNotifyTestCommand;
@@ -261,6 +262,7 @@ final class Commands {
                 "dr",
                 DrCommand::new,
                 new Verb("recover-quorum", DrRecoverQuorumCommand::new),
+ new Verb("recover-manager", DrRecoverManagerCommand::new),
                 new Verb("drill", DrDrillCommand::new),
                 new Verb("status", DrStatusCommand::new),
                 new Verb("runbook", DrRunbookCommand::new));

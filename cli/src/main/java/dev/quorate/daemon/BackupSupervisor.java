@@ -26,7 +26,9 @@ final class BackupSupervisor implements AutoCloseable {
     /// Longer than an archiver needs to close and upload its last segment.
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-    private final AutomationService automation;
+    private static final Duration ESCROW_INTERVAL = Duration.ofSeconds(5);
+
+ private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
     private final Map<String, Monitoring> monitoring = new ConcurrentHashMap<>();
@@ -63,7 +65,8 @@ final class BackupSupervisor implements AutoCloseable {
                                         () ->
                                                 activity.record(
                                                         collector.lastView(), streaming(name))),
-                                Worker.periodic(
+                                Worker.periodic("escrow", name, ESCROW_INTERVAL, () -> automation.updateEscrow(cluster)),
+ Worker.periodic(
                                         "backup-results",
                                         name,
                                         ActivityRecorder.INTERVAL,

@@ -96,7 +96,7 @@ record EncryptionFixture(Path directory, Path identity, Path recovery, Path unre
                                 backup));
     }
 
-    private String recipient(Path of) throws Exception {
+    String recipient(Path of) throws Exception {
         return shell("age-keygen -y '%s'".formatted(of)).strip();
     }
 }

@@ -1,88 +1,252 @@
 package dev.quorate.tests.inspection;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.MemberProcess;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.servers.Fleet;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
 
-/// Tests that a forged escrow file is rejected. Anyone with write access to the backup store can
-/// forge one, because the recipients are public.
-@Tag("full")
+/// Tests that the escrow stays current, and that `dr recover-manager` recovers a manager from it.
 class EscrowIT {
-    @TempDir private Path root;
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
 
-    @Test
-    void escrowsTheNewCaWithoutWaitingForTheNextBackup() throws Exception {
-        var encryption = EncryptionFixture.in(root);
-        var home = root.resolve("home");
-        try (var fixture =
-                ArchivedCluster.start(home, "-f", encryption.writeSpec(home, 1, "").toString())) {
-            fixture.stopArchiver();
-            fixture.quorate.succeed(
-                    "certs", "rotate-ca", "start", "-c", ArchivedCluster.NAME, "--yes");
-            fixture.quorate.succeed(
-                    "certs",
-                    "rotate-ca",
-                    "finish",
-                    "-c",
-                    ArchivedCluster.NAME,
-                    "--confirm",
-                    ArchivedCluster.NAME);
-            encryption.shell(
-                    "cd '%1$s' && age -d -i '%2$s' home/store/%3$s/escrow.age | tar x && diff -r pki/client-ca/ home/clusters/%3$s/pki/client-ca/"
-                            .formatted(root, encryption.recovery(), ArchivedCluster.NAME));
-        }
+    @RegisterExtension final Quorate quorate = Quorate.forEachTest();
+    @TempDir private Path root;
+    private EncryptionFixture keys;
+    private InProcessCli old;
+    private InProcessCli next;
+    private Path store;
+
+    @BeforeEach
+    void createKeys() throws Exception {
+        keys = EncryptionFixture.in(root);
+        old = new InProcessCli(quorate.home());
+        next = new InProcessCli(root.resolve("next"));
+        store = Files.createDirectory(root.resolve("store"));
+    }
+
+    @AfterEach
+    void killMembers() {
+        MemberProcess.killAll(root);
     }
 
     @Test
-    void unpacksEscrowOnlyIfItContainsClusterSigningKey() throws Exception {
-        var encryption = EncryptionFixture.in(root);
-        var home = root.resolve("home");
-        try (var fixture =
-                ArchivedCluster.start(home, "-f", encryption.writeSpec(home, 1, "").toString())) {
-            fixture.quorate.succeed("backup", "now", "-c", ArchivedCluster.NAME);
-            var script =
-                    RunbookParser.escrowScript(
-                                    fixture.quorate
-                                            .succeed("dr", "runbook", "-c", ArchivedCluster.NAME)
-                                            .out())
-                            .replace("recovery.txt", encryption.recovery().toString());
-            var genuine = home.resolve("store").resolve(ArchivedCluster.NAME).resolve("escrow.age");
-            var forged = root.resolve("forged.age");
-            var directory = home.resolve("clusters").resolve(ArchivedCluster.NAME);
-            var original = root.resolve("original");
-            fixture.stopArchiver();
-            Files.move(directory, original);
-            try {
-                // The forged file is identical except for the signing key.
-                encryption.shell(
-                        """
-                        cd '%s'
-                        cp -r original forged
-                        openssl genpkey -algorithm ed25519 -out forged/pki/signer/key.pem
-                        tar c -C forged cluster.yaml record.json pki |
-                            age -r "$(age-keygen -y '%s')" -o '%s'
-                        """
-                                .formatted(root, encryption.recovery(), forged));
+    void recoversManagerAndClusterAfterTotalLoss() throws Exception {
+        create();
+        // This client keeps the certificate that the lost manager issued.
+var client = quorate.cluster("dev", "3.6.16");
+var endpoint = client.endpoints().getFirst();
+client.etcdctl(endpoint, "put", "key", "value");
+        run(old, "backup now -c dev").expect(0);
+        run(old, "certs issue app -c dev --out " + root.resolve("app")).expect(0);
+        var trust = fingerprint("dev");
+        var pki = old.home().resolve("clusters/dev/pki");
+        MemberProcess.killAll(root);
+        DurableFiles.deleteTree(root.resolve("data"));
+        run(next, "cluster status").expectRefusal(5, "quorate dr recover-manager --store URL");
 
-                assertThatThrownBy(() ->
-                                encryption.shell(script.replace("escrow.age", forged.toString())))
-                        .isInstanceOf(IllegalStateException.class);
-                assertThat(directory).doesNotExist();
+        var recovered = recover(trust).expect(0);
 
-                encryption.shell(script.replace("escrow.age", genuine.toString()));
-                assertThat(directory.resolve("cluster.yaml"))
-                        .hasSameTextualContentAs(original.resolve("cluster.yaml"));
-                fixture.quorate.succeed("backup", "list", "-c", ArchivedCluster.NAME);
-            } finally {
-                encryption.shell(
-                        "rm -rf '%s' && mv '%s' '%s'".formatted(directory, original, directory));
-            }
+        System.out.println(recovered);
+        assertThat(recovered.out()).contains("Recovered cluster \"dev\"");
+        assertThat(recovered.err()).contains("quorate dr recover-quorum -c dev").doesNotContain("warning");
+        keys.shell("diff -r '%s' '%s/clusters/dev/pki'".formatted(pki, next.home()));
+        run(next, "dr recover-quorum -c dev --confirm dev --identity " + keys.identity()).expect(0);
+        assertThat(run(next, "backup now -c dev").expect(0).err()).doesNotContain("warning");
+        assertThat(run(next, "backup log -c dev --key key --identity " + keys.identity()).exitCode()).isZero();
+        assertThat(status(next, "dev")).contains("HEALTHY").doesNotContain("Escrow");
+    }
+
+    @Tag("full")
+    @Test
+    void refusesWrongKeysDamageAndExistingStateAndResumes() throws Exception {
+        create();
+        var trust = fingerprint("dev");
+        var object = store.resolve("dev/escrow.age");
+        var whole = Files.readAllBytes(object);
+
+        run(next, "dr recover-manager --store file://" + store).expect(2);
+        recover(trust + " -c other").expectRefusal(5, "choose one of dev");
+        recover("SHA256:wrong").expectRefusal(12, "--trust FINGERPRINT");
+        run(next, "dr recover-manager --store file://%s --identity %s --trust %s".formatted(store, keys.identity(), trust))
+                .expectRefusal(12, "encrypted for other recipients");
+        Files.delete(object);
+        Files.write(object, Arrays.copyOf(whole, whole.length / 2));
+        recover(trust).expectRefusal(13, "cannot use dev/escrow.age");
+        Files.write(object, whole);
+        assertThat(recover(trust + " --dry-run").expect(0).out()).contains("Would recover");
+        assertThat(next.home()).doesNotExist();
+
+        // A directory in the way interrupts the recovery after the keys are written.
+        var obstacle = Files.createDirectories(next.home().resolve("clusters/dev/manager.json/in"));
+        recover(trust).expect(15);
+        assertThat(next.home().resolve("clusters/dev/pki/signer/key.pem")).exists();
+        DurableFiles.deleteTree(obstacle.getParent());
+        assertThat(recover(trust).expect(0).out()).contains("HEALTHY");
+        assertThat(object).hasBinaryContent(whole);
+
+        recover(trust).expectRefusal(6, "already has state");
+    }
+
+    @Tag("full")
+    @Test
+    void warnsWhileStoreIsDownAndDaemonCatchesUp() throws Exception {
+        create();
+        var trust = fingerprint("dev");
+        var away = Files.move(store, root.resolve("away"));
+
+        assertThat(run(old, "certs rotate-ca start -c dev --yes").expect(0).err())
+                .contains("warning: the escrow of cluster \"dev\" is outdated");
+        Files.move(away, store);
+        assertThat(status(old, "dev")).contains("EscrowOutdated", "quorate backup now -c dev");
+
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        await().atMost(DEADLINE).until(() -> !status(old, "dev").contains("EscrowOutdated"));
+        daemon.kill();
+        run(old, "certs rotate-ca finish -c dev --confirm dev").expect(0);
+        recover(trust).expect(0);
+        keys.shell("diff -r '%s/clusters/dev/pki' '%s/clusters/dev/pki'".formatted(old.home(), next.home()));
+    }
+
+    @Tag("full")
+    @Test
+    void outdatedEscrowTakesNewerSpecAndRunningSize() throws Exception {
+        var file = keys.writeSpec(root, 3, "    store: file://" + store);
+        var spec = Files.readString(file);
+        Files.writeString(file, spec.replace("members: 3", "members: 1"));
+        run(old, "cluster create -f " + file).expect(0);
+        var object = store.resolve("dev/escrow.age");
+        var outdated = Files.readAllBytes(object);
+        Files.writeString(file, Files.readString(file) + "    retention: {keep: 99}\n");
+        run(old, "cluster apply -c dev --yes -f " + file).expect(0);
+        run(old, "backup now -c dev").expect(0);
+        run(old, "cluster scale 3 -c dev --yes").expect(0);
+        Files.delete(object);
+        Files.write(object, outdated);
+        store = Files.move(store, root.resolve("moved"));
+
+        var recovered = recover(fingerprint("dev")).expect(0);
+
+        System.out.println(recovered);
+        assertThat(recovered.out())
+                .contains("members: 1 -> 3", "-> 99", "-> file://" + store, "HEALTHY");
+        assertThat(recovered.err()).contains("replaced with an older copy");
+        assertThat(run(next, "cluster plan -c dev").out()).doesNotContainIgnoringCase("remove");
+    }
+
+    @Tag("full")
+    @Test
+    void recoversTrustedAdoptedClustersAndListsOthers() throws Exception {
+        try (var etcd =
+                ExternalEtcd.start("3.6.16", Files.createDirectory(root.resolve("etcd")), 1, ExternalEtcd.Transport.MUTUAL_TLS)) {
+            var adopt = "%s --store file://%s --yes".formatted(String.join(" ", etcd.adoptFlags()), store);
+            var escrow = " --escrow-recipient " + keys.recipient(keys.recovery());
+            run(old, "cluster adopt a " + adopt + escrow).expect(0);
+            run(old, "cluster adopt b " + adopt).expect(0);
+            run(old, "cluster apply -c b --yes" + escrow).expect(0);
+            run(old, "cluster adopt plain " + adopt).expect(0);
+            run(old, "cluster adopt untrusted " + adopt + escrow).expect(0);
+            var trust = String.join(" --trust ", fingerprint("a"), fingerprint("b"), fingerprint("plain"));
+            loseManager();
+
+            var recovered = recover(trust).expect(0);
+
+            System.out.println(recovered);
+            assertThat(recovered.out()).contains("Recovered cluster \"a\"", "Recovered cluster \"b\"");
+            assertThat(recovered.err())
+                    .contains("Skipped cluster \"untrusted\"", "quorate cluster adopt plain");
+            assertThat(next.home().resolve("clusters/untrusted")).doesNotExist();
+            run(next, "backup now -c b").expect(0);
+            run(next, "backup verify --all -c b").expect(0);
         }
+    }
+
+    @Tag("full")
+    @Test
+    void recoversManagerOfServersWithTheirHostKeys() throws Exception {
+        var fleet = Fleet.shared().reset();
+        var knownHosts = root.resolve("ssh/known_hosts");
+        var spec =
+                fleet.spec("prod", 3, 3, "backup: {store: 'file://%s'}".formatted(store))
+                        .replace(fleet.hosts().knownHosts().toString(), knownHosts.toString());
+        var file = Fleet.file(quorate, spec);
+        run(old, "host trust --yes -f " + file).expect(0);
+        var enable = "cluster apply -c prod --escrow-recipient ";
+        assertThat(run(old, "cluster create -f " + file).expect(0).err()).contains(enable);
+        assertThat(status(old, "prod")).contains("EscrowMissing", enable);
+        run(old, enable + keys.recipient(keys.recovery()) + " --yes").expect(0);
+        run(old, "member restart prod-1 -c prod --yes").expect(0);
+        assertThat(status(old, "prod")).doesNotContain("Escrow");
+        var trust = fingerprint("prod");
+        loseManager();
+        DurableFiles.deleteTree(knownHosts.getParent());
+
+        var recovered = recover(trust).expect(0);
+
+        System.out.println(recovered);
+        assertThat(recovered.out()).contains("HEALTHY", "3/3 healthy");
+        // The hosts have seen higher lock epochs than the new state has.
+        run(next, "member restart prod-1 -c prod --yes").expect(0);
+        run(next, "backup now -c prod").expect(0);
+
+        DurableFiles.deleteTree(next.home());
+        DurableFiles.deleteTree(knownHosts.getParent());
+        fleet.reset();
+        try {
+            fleet.host(1).succeed("mkdir /root/keys; mv /etc/ssh/ssh_host_* /root/keys; ssh-keygen -A; systemctl restart ssh");
+            var lost = recover(trust).expect(0);
+            System.out.println(lost);
+            assertThat(lost.toString()).contains("has changed");
+            run(next, "host trust -c prod --yes").expectRefusal(15, "--replace h1");
+            run(next, "host trust -c prod --yes --replace h1").expect(0);
+            assertThat(status(next, "prod")).contains("dr recover-quorum").doesNotContain("Escrow");
+            run(next, "dr recover-quorum -c prod --confirm prod").expect(0);
+            assertThat(status(next, "prod")).contains("HEALTHY").doesNotContain("Escrow");
+        } finally {
+            fleet.host(1).succeed("mv /root/keys/* /etc/ssh; rmdir /root/keys; systemctl restart ssh");
+        }
+    }
+
+    private void create() throws Exception {
+        run(old, "cluster create -f " + keys.writeSpec(root, 1, "    store: file://" + store)).expect(0);
+    }
+
+    private String fingerprint(String cluster) throws Exception {
+        var pki = old.home().resolve("clusters").resolve(cluster).resolve("pki");
+        return ClusterPki.open(pki).signer().verifyingKey().fingerprint();
+    }
+
+    private void loseManager() throws Exception {
+ DurableFiles.deleteTree(old.home().resolve("clusters"));
+    }
+
+    private CommandRun recover(String trust) {
+        return run(next, "dr recover-manager --store file://%s --identity %s --trust %s".formatted(store, keys.recovery(), trust));
+    }
+
+    private static String status(InProcessCli manager, String cluster) {
+        return run(manager, "cluster status --deadline 10s -o json -c " + cluster).out();
+    }
+
+    private static CommandRun run(InProcessCli manager, String command) {
+        return manager.run(command.split(" "));
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.tests.inspection;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -105,8 +106,10 @@ class RunbookIT {
         /// Runs a runbook command, replacing the identity placeholder with the real file.
         private String execute(InProcessCli by, List<String> command) {
             var words = new ArrayList<>(command);
-            encryption.ifPresent(keys ->
-                    Collections.replaceAll(words, "identity.txt", keys.identity().toString()));
+            encryption.ifPresent(keys -> {
+ Collections.replaceAll(words, "identity.txt", keys.identity().toString());
+ Collections.replaceAll(words, "recovery.txt", keys.recovery().toString());
+ });
             var run = by.run(words.toArray(String[]::new));
             assertThat(run.exitCode()).as(run.toString()).isIn(DONE_OR_WARNED);
             return run.out();
@@ -198,14 +201,12 @@ class RunbookIT {
             var copy = Files.createDirectory(root.resolve("copy"));
             moveAllButMembers(home, copy);
             moveAllButMembers(copy, home);
-            execute(lost.get(0));
-            execute(lost.get(1));
-            if (encryption.isPresent()) {
-                assertThat(lost).hasSize(7);
-                unpackEscrow(encryption.get(), home);
-                execute(lost.get(2));
-                execute(lost.get(3));
-            }
+            lost.subList(lost.size() - 5, lost.size() - 3).forEach(this::execute);
+ if (encryption.isPresent()) {
+ assertThat(lost).hasSize(6);
+ moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
+ assertThat(execute(lost.get(0))).contains("HEALTHY");
+ }
 
             restoreElsewhere("second-manager", lost.subList(lost.size() - 3, lost.size()));
         }
@@ -217,24 +218,6 @@ class RunbookIT {
                     Files.move(part, to.resolve(from.relativize(part)));
                 }
             }
-        }
-
-        private void unpackEscrow(EncryptionFixture keys, Path home) throws Exception {
-            var script = RunbookParser.escrowScript(runbook());
-            moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
-            var escrow = root.resolve("escrow.age");
-            try (var in =
-                    fixture.store.open(new ObjectKey(ArchivedCluster.NAME + "/escrow.age"), 0)) {
-                Files.copy(in, escrow);
-            }
-            keys.shell(
-                    script.replace("recovery.txt", keys.recovery().toString())
-                            .replace("escrow.age", escrow.toString()));
-            assertThat(
-                            home.resolve("clusters")
-                                    .resolve(ArchivedCluster.NAME)
-                                    .resolve("cluster.yaml"))
-                    .exists();
         }
 
         void loseQuorum() throws Exception {
@@ -256,7 +239,16 @@ class RunbookIT {
 
         void loseEverything() throws Exception {
             MemberProcess.killAll(fixture.quorate.home());
-            restoreElsewhere("new-machine", section("Everything is lost"));
+            var lost = section("Everything is lost");
+ if (encryption.isEmpty()) {
+ restoreElsewhere("new-machine", lost);
+ return;
+ }
+ assertThat(lost).hasSize(2);
+ DurableFiles.deleteTree(fixture.quorate.home());
+ execute(lost.get(0));
+ execute(Stream.concat(lost.get(1).stream(), Stream.of("--confirm", "dev")).toList());
+ expectKey(fixture.quorate, "dev", "app/0");
         }
 
         private void restoreElsewhere(String place, List<List<String>> commands) throws Exception {

@@ -30,12 +30,6 @@ final class RunbookParser {
         return of(to < 0 ? page.substring(from) : page.substring(from, to));
     }
 
-    /// Returns the shell script that restores the state directory from the escrow file.
-    static String escrowScript(String page) {
-        var from = page.indexOf("```\nage -d ") + "```\n".length();
-        return page.substring(from, page.indexOf("```", from));
-    }
-
     private static List<String> words(String line) {
         var words = new ArrayList<String>();
         WORD.matcher(line)

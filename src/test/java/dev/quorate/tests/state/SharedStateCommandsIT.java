@@ -127,8 +127,7 @@ class SharedStateCommandsIT {
                         "manager.json",
                         "cluster.yaml",
                         "record.json",
-                        "pki/signer/key.pem",
-                        "records/lineage.json")
+                        "pki/signer/key.pem", "signature.json")
                 .doesNotContain("password");
         assertThat(
                         a.succeed("backup", "list", "-c", "prod")
@@ -175,21 +174,10 @@ class SharedStateCommandsIT {
 
     /// Follows the runbook from the escrow to a new shared state.
     private void recoverFromEscrow(String runbook) throws Exception {
-        var script = runbook.replaceFirst("(?s).*```\n(age -d .*?)```.*", "$1");
-        var home =
-                shell(
-                                "cp recovery recovery.txt; cp backups/prod/escrow.age .\n%s\necho $QUORATE_HOME"
-                                        .formatted(script))
-                        .lines()
-                        .toList()
-                        .getLast();
-        var recovered =
-                new InProcessCli(Path.of(home), InstantSource.system(), state.credentials());
-        recovered.succeed("ops", "list");
-        assertThat(runbook).contains("quorate state migrate --to " + state.url("shared-recovered"));
-        recovered.succeed("state", "migrate", "--to", state.url("shared-recovered"), "--yes");
-        machine("c", state.variables("shared-recovered"))
-                .succeed(
+        var command = runbook.replaceFirst("(?s).*\nquorate (dr recover-manager [^\n]*).*", "$1").replace("'", "").replace("recovery.txt", directory.resolve("recovery").toString());
+ var recovered = machine("c", state.variables("shared-recovered")).succeed(command.split(" "));
+ assertThat(recovered.err()).contains("clusters/prod/password is missing on this machine");
+ machine("d", state.variables("shared-recovered")).succeed(
                         "backup",
                         "verify",
                         "-c",

@@ -104,8 +104,7 @@ public final class SnapshotBackup {
         repository.requireOwner(record.uid(), signer.verifyingKey());
         var recipients = new AgeRecipients(cluster.spec().backup().recipients());
         recipients.check();
-        var recovery = new AgeRecipients(cluster.spec().backup().escrow());
-        recovery.check();
+
         var view = cluster.observe(OBSERVE_DEADLINE);
         var candidates = SourceSelector.order(view, cluster.name());
         var membership = view.membership().orElseThrow();
@@ -133,9 +132,16 @@ public final class SnapshotBackup {
                 warnings.add(
                         "%s was not written by this cluster and has been replaced: %s"
                                 .formatted(object.object(), object.reason())));
-        if (recovery.any()) {
+        if (!cluster.spec().backup().escrow().isEmpty()) {
             lock.check();
-            repository.updateEscrow(cluster.state(), recovery).ifPresent(warnings::add);
+            repository
+                    .escrow()
+                    .update(
+                            cluster.state(),
+                            cluster.spec(),
+                            store.equals(cluster.backupStore()),
+                            clock.instant())
+                    .ifPresent(problem -> warnings.add("the escrow is outdated: " + problem));
         }
         var file = scratch.newFile();
         try {
@@ -349,7 +355,8 @@ public final class SnapshotBackup {
         return untrusted;
     }
 
-    private static String pem(X509Certificate certificate) {
+    /// Encodes a CA certificate as in `cluster.json`.
+    public static String pem(X509Certificate certificate) {
         try {
             return "-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----\n"
                     .formatted(

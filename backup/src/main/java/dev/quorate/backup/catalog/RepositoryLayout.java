@@ -24,6 +24,10 @@ public record RepositoryLayout(String cluster) {
         return key("escrow.age");
     }
 
+    public ObjectKey escrowSequence() {
+        return key("escrow.json");
+    }
+
     public ObjectKey lineage(LineageId lineage) {
         return key("lineages/%s.json".formatted(lineage));
     }

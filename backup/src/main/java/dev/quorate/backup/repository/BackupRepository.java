@@ -21,7 +21,6 @@ import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.catalog.UntrustedRecords;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
@@ -38,7 +37,6 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -137,19 +135,9 @@ public final class BackupRepository {
         return ownership.requireOwner(uid, own);
     }
 
-    /// Stores the cluster's state and keys next to the backups, encrypted for the recovery
-    /// recipients only.
-    ///
-    /// @param recipients at least one
-    /// @return a warning if the stored escrow may be out of date
-    public Optional<String> updateEscrow(StoredClusterState state, AgeRecipients recipients)
-            throws IOException, InterruptedException {
-        return new Escrow(store, layout).update(state, recipients);
-    }
-
-    /// Reports `escrow.age` if it differs from the last upload from this state directory.
-    public Optional<Unreadable> foreignEscrow(StoredClusterState state) throws IOException {
-        return new Escrow(store, layout).foreign(state);
+    /// Returns the encrypted copy of the cluster's state and keys in the same repository.
+    public Escrow escrow() {
+        return new Escrow(store, layout);
     }
 
     /// Records the start of a lineage. An existing record is not changed.

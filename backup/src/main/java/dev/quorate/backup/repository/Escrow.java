@@ -1,51 +1,52 @@
 package dev.quorate.backup.repository;
 
-import com.google.common.io.ByteStreams;
-
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
-import dev.quorate.backup.format.DigestingInput;
+import dev.quorate.backup.encryption.DecryptionException;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.StoredInput;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
-import dev.quorate.io.Sha256;
+import dev.quorate.manager.host.ssh.HostKey;
+import dev.quorate.manager.host.ssh.SshConnection;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
-import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
-import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
-
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayList;
-import java.util.HexFormat;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 
-/// Maintains `escrow.age`, which allows the state directory to be recovered if its machine is lost.
-/// It is a tar file, encrypted for the recovery recipients only, with the manager identity, spec,
-/// CAs and their keys, signing key, chain keys and records.
-final class Escrow {
-    private static final String RECORDS = "records";
-
-    /// The parts other than records. The rest can be re-created or is specific to the machine.
-    private static final List<String> FILES = List.of("cluster.yaml", "pki", "chains");
-
-    private static final String CACHE = RECORDS + "/segments";
+/// Writes and reads `escrow.age`, from which a new machine recovers a cluster's state. It is an
+/// [EscrowArchive] that is encrypted for the escrow recipients only. The signed `escrow.json` next
+/// to it has its sequence number, because a manager cannot decrypt the escrow.
+public final class Escrow {
+    private static final String FAILURE = "records/escrow-failure";
 
     private final BackupStore store;
     private final RepositoryLayout layout;
@@ -55,98 +56,221 @@ final class Escrow {
         this.layout = layout;
     }
 
-    /// Identifies the last upload. The escrow is unsigned and cannot be decrypted here, so its
-    /// digests are stored in the state.
+    /// The last upload to the cluster's configured store.
     ///
-    /// @param content the digest of the plaintext and the recipients
-    /// @param encrypted the digest of the encrypted object
-    private record LastUpload(String content, ContentDigest encrypted) {
-        private static final String NAME = "escrow.sha256";
-
-        static Optional<LastUpload> read(StoredClusterState state) throws IOException {
-            var bytes = state.store().read(state.key(NAME)).orElse(new byte[0]);
-            var parts = new String(bytes, StandardCharsets.ISO_8859_1).lines().toList();
-            try {
-                return parts.size() == 3
-                        ? Optional.of(
-                                new LastUpload(
-                                        parts.get(0),
-                                        new ContentDigest(
-                                                parts.get(1), Long.parseLong(parts.get(2)))))
-                        : Optional.empty();
-            } catch (IllegalArgumentException damaged) {
-                return Optional.empty();
-            }
+    /// @param content the result of [#digest]; empty while an upload is incomplete
+    /// @param encrypted the SHA-256 of the stored object
+    record LastUpload(int format, long sequence, String content, String encrypted) {
+        static StateRecord<LastUpload> file(StoredClusterState state) {
+            return state.record("escrow.json", LastUpload.class);
         }
 
-        void write(StoredClusterState state) throws IOException {
-            write(state, "%s\n%s\n%d\n".formatted(content, encrypted.sha256(), encrypted.bytes()));
-        }
-
-        static void clear(StoredClusterState state) throws IOException {
-            write(state, "");
-        }
-
-        private static void write(StoredClusterState state, String text) throws IOException {
-            state.store()
-                    .write(
-                            state.key(NAME),
-                            text.getBytes(StandardCharsets.ISO_8859_1),
-                            StateStore.Durability.SYNC);
+        static LastUpload read(StoredClusterState state) throws IOException {
+            return file(state).readIfValid().orElse(new LastUpload(1, 0, "", ""));
         }
     }
 
-    /// Uploads the escrow if its content or recipients changed, or if the stored object was
-    /// replaced. An existing escrow is not overwritten while either CA key is unavailable locally,
-    /// because it may hold the last copy.
+    /// An escrow that a trusted key has signed.
     ///
-    /// @return a warning if the stored escrow may be out of date
-    Optional<String> update(StoredClusterState state, AgeRecipients recipients)
+    /// @param encrypted the SHA-256 of the stored object
+    public record Opened(EscrowArchive.Signed signed, String encrypted) {
+        /// Records this escrow as the last upload of a recovered state.
+        ///
+        /// @param current whether the state has nothing that this escrow lacks
+        public void recordIn(StoredClusterState state, ClusterSpec spec, boolean current)
+                throws IOException {
+            var content = current ? digest(state, spec) : "";
+            LastUpload.file(state).write(new LastUpload(1, signed.sequence(), content, encrypted));
+        }
+    }
+
+    /// Returns whether the spec asks for an escrow and the state has changed since the last upload.
+    /// Does not contact the store.
+    public static boolean outdated(StoredClusterState state, ClusterSpec spec) throws IOException {
+        return !spec.backup().escrow().isEmpty()
+                && !LastUpload.read(state).content().equals(digest(state, spec));
+    }
+
+    /// Covers whole `known_hosts` files, because only ssh can tell which lines apply to a host.
+    private static String digest(StoredClusterState state, ClusterSpec spec) throws IOException {
+        var archive = EscrowArchive.of(state);
+        for (var connection : connections(state, spec).entrySet()) {
+            var file = connection.getValue().knownHosts();
+            if (Files.isRegularFile(file)) {
+                archive.add(connection.getKey(), Files.readAllBytes(file));
+            }
+        }
+        return archive.digest();
+    }
+
+    /// Returns the connection of each server, by the name of its keys in the archive.
+    public static Map<String, SshConnection> connections(
+            StoredClusterState state, ClusterSpec spec) {
+        var root = state.store().files(StateDirectory.KNOWN_HOSTS).resolveSibling("");
+        var connections = new TreeMap<String, SshConnection>();
+        for (var host : spec.accessibleHosts()) {
+            if (!host.local()) {
+                connections.put(
+                        EscrowArchive.HOST_KEYS + host.name(), new SshConnection(host, root));
+            }
+        }
+        return connections;
+    }
+
+    /// Uploads the escrow if the state has changed, or if the stored object was replaced. The
+    /// caller has checked that the repository belongs to this cluster.
+    ///
+    /// @param configured whether this is the store in the spec
+    /// @return why the stored escrow may be outdated
+    public Optional<String> update(
+            StoredClusterState state, ClusterSpec spec, boolean configured, Instant now)
+            throws InterruptedException {
+        try (var _ = state.store().mutex(state.key("records/escrow.lock"))) {
+            return upload(state, spec, configured, now);
+        } catch (IOException | UncheckedIOException | OperatorException failed) {
+            return Optional.of(Objects.toString(failed.getMessage(), failed.toString()));
+        }
+    }
+
+    private Optional<String> upload(
+            StoredClusterState state, ClusterSpec spec, boolean configured, Instant now)
             throws IOException, InterruptedException {
-        var content = tar(state);
-        var digest = digest(content, recipients);
+        // Taken first, so that a concurrent change causes another upload.
+        var content = digest(state, spec);
         var last = LastUpload.read(state);
-        if (last.isPresent()
-                && last.get().content().equals(digest)
-                && storeMatches(last.get().encrypted())) {
+        var stored = storedDigest();
+        if (last.content().equals(content) && stored.equals(Optional.of(last.encrypted()))) {
             return Optional.empty();
         }
-        var stored = store.find(layout.escrow()).isPresent();
-        var missingCaKey =
-                stored && !state.record().external()
-                        ? missingCaKey(ClusterPki.open(state.pki()))
-                        : Optional.<String>empty();
-        if (missingCaKey.isPresent()) {
-            return missingCaKey.map(problem ->
-                    "escrow.age was not updated because it may hold the last copy of a CA key: "
-                            + problem);
+        var pki = state.openPki();
+        var key = pki.signer();
+        var record = state.record();
+        var newest = newest(key.verifyingKey(), record.createdAt());
+        if (newest > last.sequence()) {
+            return Optional.of(
+                    "the store has a newer escrow, so another manager is active or this state is an old copy; if this state is the right one, delete %s from the store"
+                            .formatted(layout.escrowSequence()));
         }
-        var encrypted = new ByteArrayOutputStream();
-        try (var out = recipients.encrypt(encrypted)) {
-            out.write(content);
+        var missing = stored.isEmpty() || record.external() ? "" : missingCaKey(pki);
+        if (!missing.isEmpty()) {
+            return Optional.of("the stored escrow may hold the last copy of a CA key: " + missing);
         }
-        var bytes = encrypted.toByteArray();
-        var sha256 = Sha256.newDigest();
-        sha256.update(bytes);
-        var upload = new LastUpload(digest, ContentDigest.of(sha256, bytes.length));
-        // Clear the digests first, so that a concurrent check or a crash does not make the new
-        // object look foreign.
-        LastUpload.clear(state);
-        store.put(layout.escrow(), ObjectSource.of(bytes), PutCondition.ALWAYS);
-        upload.write(state);
-        return storeMatches(upload.encrypted())
-                ? Optional.empty()
-                : Optional.of("escrow.age failed the read-back check after upload");
+        var archive = EscrowArchive.of(state);
+        for (var connection : connections(state, spec).entrySet()) {
+            var lines = HostKey.recorded(connection.getValue());
+            archive.add(connection.getKey(), lines.getBytes(StandardCharsets.UTF_8));
+        }
+        var sequence = Math.max(last.sequence(), configured ? newest + 1 : 0);
+        var bytes = new ByteArrayOutputStream();
+        try (var out = new AgeRecipients(spec.backup().escrow()).encrypt(bytes)) {
+            out.write(archive.pack(layout.cluster(), sequence, now, key));
+        }
+        if (configured) {
+            // Otherwise a crash or a concurrent check would make the new object look foreign.
+            LastUpload.file(state).write(new LastUpload(1, sequence, "", ""));
+        }
+        store.put(layout.escrow(), ObjectSource.of(bytes.toByteArray()), PutCondition.ALWAYS);
+        var position =
+                Map.of("format", 1, "sequence", sequence, "createdAt", "" + record.createdAt());
+        store.put(
+                layout.escrowSequence(),
+                ObjectSource.of(SignedJson.write(position, key)),
+                PutCondition.ALWAYS);
+        var encrypted = sha256(bytes.toByteArray());
+        if (!storedDigest().equals(Optional.of(encrypted))) {
+            return Optional.of("escrow.age failed the read-back check after upload");
+        }
+        if (configured) {
+            LastUpload.file(state).write(new LastUpload(1, sequence, content, encrypted));
+            state.store().delete(state.key(FAILURE));
+        }
+        return Optional.empty();
+    }
+
+    /// Returns why the last upload failed, if none has succeeded since.
+    public static Optional<String> failure(StoredClusterState state) throws IOException {
+        return state.store()
+                .read(state.key(FAILURE))
+                .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+    }
+
+    public static void recordFailure(StoredClusterState state, String problem) throws IOException {
+        state.store()
+                .write(
+                        state.key(FAILURE),
+                        problem.getBytes(StandardCharsets.UTF_8),
+                        StateStore.Durability.SYNC);
+    }
+
+    /// Returns the sequence number of the newest escrow according to `escrow.json`, or 0. A cluster
+    /// that is restored under its name keeps the signing key and starts a new sequence.
+    public long newest(VerifyingKey key, Instant createdAt) throws IOException {
+        try {
+            var json = SignedJson.read(SmallObject.read(store, layout.escrowSequence()));
+            var order = json.fields().time("createdAt").compareTo(createdAt);
+            if (!json.signatureStatus().isSignedBy(key) || order < 0) {
+                return 0;
+            }
+            return order > 0 ? Long.MAX_VALUE : json.fields().number("sequence", 0);
+        } catch (NoSuchFileException | DocumentException | UnreadableException none) {
+            return 0;
+        }
+    }
+
+    public boolean exists() throws IOException {
+        return store.find(layout.escrow()).isPresent();
+    }
+
+    /// Decrypts and authenticates the escrow in memory. Anyone can encrypt a file for the
+    /// recipients, so only the signature shows that the cluster's manager wrote it.
+    ///
+    /// @param trusted the fingerprints of the keys that may have signed it
+    public Opened open(AgeIdentities identities, List<String> trusted) throws IOException {
+        var bytes = read();
+        EscrowArchive.Signed signed;
+        try (var in = identities.decrypt(new ByteArrayInputStream(bytes))) {
+            signed = EscrowArchive.unpack(in.readAllBytes(), layout.cluster());
+        } catch (IOException | IllegalArgumentException damaged) {
+            if (damaged instanceof DecryptionException failed
+                    && failed.reason() == DecryptionException.Reason.WRONG_IDENTITY) {
+                throw refused(
+                        Failure.WRONG_KEY,
+                        ErrorCode.WRONG_IDENTITY,
+                        "it is encrypted for other recipients",
+                        "pass the identity of an escrow recipient with --identity FILE; it usually"
+                                + " differs from the identity of the backups");
+            }
+            throw refused(
+                    Failure.MISMATCH,
+                    ErrorCode.ESCROW_DAMAGED,
+                    Text.printable(Objects.toString(damaged.getMessage(), "it is corrupt")),
+                    "restore the object from a copy or an earlier version, then run the same"
+                            + " command again");
+        }
+        if (!trusted.contains(signed.signer().fingerprint())) {
+            throw refused(
+                    Failure.WRONG_KEY,
+                    ErrorCode.SIGNER_NOT_KNOWN,
+                    "it is signed by a key that --trust does not name",
+                    "pass the fingerprint from your copy of the runbook with --trust FINGERPRINT;"
+                            + " if you did, the escrow is forged");
+        }
+        return new Opened(signed, sha256(bytes));
+    }
+
+    private OperatorException refused(
+            Failure failure, ErrorCode code, String cause, String remedy) {
+        var problem = "cannot use %s: %s".formatted(layout.escrow(), cause);
+        return new OperatorException(failure, code, problem, "Nothing was changed.", remedy);
     }
 
     /// Reports the stored escrow if it differs from the last upload. A missing escrow is not
     /// reported, because the next backup uploads it again.
-    Optional<Unreadable> foreign(StoredClusterState state) throws IOException {
+    public Optional<Unreadable> foreign(StoredClusterState state) throws IOException {
         var last = LastUpload.read(state);
-        if (last.isEmpty()
-                || storeMatches(last.get().encrypted())
-                || store.find(layout.escrow()).isEmpty()
-                // A concurrent backup replaced the escrow.
+        if (last.encrypted().isEmpty()
+                || storedDigest().orElse(last.encrypted()).equals(last.encrypted())
+                // A concurrent upload replaced the escrow.
                 || !LastUpload.read(state).equals(last)) {
             return Optional.empty();
         }
@@ -156,118 +280,35 @@ final class Escrow {
                         "differs from the escrow that this manager last uploaded"));
     }
 
-    private boolean storeMatches(ContentDigest stored) throws IOException {
-        try (var in =
-                new DigestingInput(
-                        ByteStreams.limit(
-                                StoredInput.open(store, layout.escrow(), 0), stored.bytes() + 1),
-                        TransferListener.none())) {
-            return in.drain().equals(stored);
-        } catch (NoSuchFileException | UnreadableException missingCaKey) {
-            return false;
+    /// Truncates an oversized object, which then fails to decrypt.
+    private byte[] read() throws IOException {
+        try (var in = StoredInput.open(store, layout.escrow(), 0)) {
+            return in.readNBytes(EscrowArchive.BYTES_MAX);
         }
     }
 
-    private static Optional<String> missingCaKey(ClusterPki pki) throws IOException {
+    private Optional<String> storedDigest() throws IOException {
+        try {
+            return Optional.of(sha256(read()));
+        } catch (NoSuchFileException none) {
+            return Optional.empty();
+        } catch (UnreadableException damaged) {
+            return Optional.of("unreadable");
+        }
+    }
+
+    private static String sha256(byte[] bytes) throws IOException {
+        return ContentDigest.of(new ByteArrayInputStream(bytes)).sha256();
+    }
+
+    /// Returns why a CA key is unusable, or an empty string.
+    private static String missingCaKey(ClusterPki pki) throws IOException {
         try {
             pki.peerCa();
             pki.clientCa();
-            return Optional.empty();
+            return "";
         } catch (OperatorException unusable) {
-            return Optional.of(unusable.problem());
+            return unusable.problem();
         }
-    }
-
-    private static String digest(byte[] content, AgeRecipients recipients) {
-        var digest = Sha256.newDigest();
-        digest.update(String.join(",", recipients.texts()).getBytes(StandardCharsets.US_ASCII));
-        digest.update(content);
-        return HexFormat.of().formatHex(digest.digest());
-    }
-
-    private static byte[] tar(StoredClusterState cluster) throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        var tar = new TarArchiveOutputStream(bytes, "UTF-8");
-        add(tar, new TarArchiveEntry(StoredClusterState.MANAGER), cluster.manager());
-        var state = cluster.directory();
-        for (var file : files(cluster)) {
-            var name = state.relativize(file).toString();
-            if (Files.isSymbolicLink(file)) {
-                var link = new TarArchiveEntry(name, TarArchiveEntry.LF_SYMLINK);
-                link.setLinkName(Files.readSymbolicLink(file).toString());
-                add(tar, link, new byte[0]);
-            } else {
-                add(tar, new TarArchiveEntry(name), Files.readAllBytes(file));
-            }
-        }
-        var records = new ArrayList<>(List.of("record.json"));
-        cluster.store()
-                .list(cluster.key(RECORDS))
-                .forEach(name -> records.add(RECORDS + "/" + name));
-        records.remove(CACHE);
-        for (var name : records) {
-            // The daemon deletes records and locks concurrently.
-            var content = cluster.store().read(cluster.key(name));
-            if (content.isPresent()) {
-                add(tar, new TarArchiveEntry(name), content.get());
-            }
-        }
-        tar.finish();
-        return bytes.toByteArray();
-    }
-
-    /// Adds an entry with a fixed mode and time, so that the same files always give the same bytes.
-    private static void add(TarArchiveOutputStream tar, TarArchiveEntry entry, byte[] content)
-            throws IOException {
-        entry.setMode(0600);
-        entry.setModTime(0);
-        entry.setSize(content.length);
-        tar.putArchiveEntry(entry);
-        tar.write(content);
-        tar.closeArchiveEntry();
-    }
-
-    /// Lists the files to include. Symbolic links are included because they select the current
-    /// version of each key pair.
-    private static List<Path> files(StoredClusterState state) throws IOException {
-        var files = new ArrayList<Path>();
-        for (var part : FILES) {
-            var at = state.store().files(state.key(part));
-            if (Files.exists(at)) {
-                Files.walkFileTree(
-                        at,
-                        new SimpleFileVisitor<>() {
-                            @Override
-                            public FileVisitResult visitFile(
-                                    Path file, BasicFileAttributes attributes) {
-                                if (!partial(file)) {
-                                    files.add(file);
-                                }
-                                return FileVisitResult.CONTINUE;
-                            }
-
-                            @Override
-                            public FileVisitResult visitFileFailed(Path file, IOException problem)
-                                    throws IOException {
-                                requireTransient(file, problem);
-                                return FileVisitResult.CONTINUE;
-                            }
-                        });
-            }
-        }
-        files.sort(null);
-        return files;
-    }
-
-    /// Tolerates temporary files that disappear. Any other missing file is an error, because
-    /// recovery needs every key.
-    private static void requireTransient(Path file, IOException problem) throws IOException {
-        if (!(problem instanceof NoSuchFileException) || !partial(file)) {
-            throw problem;
-        }
-    }
-
-    private static boolean partial(Path file) {
-        return file.toString().endsWith(".partial");
     }
 }

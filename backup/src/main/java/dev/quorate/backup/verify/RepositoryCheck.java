@@ -374,7 +374,7 @@ public final class RepositoryCheck {
         untrusted.addAll(repository.untrustedRecords(trusted));
         repository.untrustedClusterManifest(trusted).ifPresent(untrusted::add);
         if (local.state().isPresent()) {
-            repository.foreignEscrow(local.state().get()).ifPresent(untrusted::add);
+            repository.escrow().foreign(local.state().get()).ifPresent(untrusted::add);
         }
         return untrusted.stream().map(RepositoryProblem::of).toList();
     }

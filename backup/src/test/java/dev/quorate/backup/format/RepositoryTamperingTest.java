@@ -24,7 +24,11 @@ import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.RepositoryProblem;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.codec.SpecDecoder;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.StateDirectory;
 
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -378,7 +383,28 @@ class RepositoryTamperingTest {
         var home = StateDirectory.open(root.resolve("home")).newCluster("prod");
         var known =
                 LocalState.of(home, new HighWatermark(Optional.of(newest.id()), Optional.empty()));
-        assertThat(stored.backups.updateEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
+        ClusterPki.createSigner(home.pki());
+        home.write(
+                new ClusterRecord(
+                        ClusterRecord.FORMAT,
+                        "prod",
+                        "uid",
+                        "prod-1",
+                        Instant.EPOCH,
+                        ClusterRecord.State.ACTIVE,
+                        "",
+                        true));
+        var spec =
+                SpecDecoder.external(
+                                "prod",
+                                new ExternalSpec(
+                                        List.of(URI.create("http://127.0.0.1:2379")),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        ExternalSpec.Installation.OTHER))
+                        .withEscrow(AgeTestKeys.RECIPIENTS.texts());
+        assertThat(stored.backups.escrow().update(home, spec, true, Instant.EPOCH)).isEmpty();
         assertThat(stored.verify(known).ok()).isTrue();
 
         replace(root.resolve("store/prod/escrow.age"), new byte[] {1});

@@ -1,16 +1,27 @@
 package dev.quorate.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,194 +30,280 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.concurrent.Executors;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Tests the escrow from which a lost state directory is recovered.
 class EscrowTest {
-    private static final int TAR_DEADLINE_SECONDS = 30;
+    private static final int TOOL_DEADLINE_SECONDS = 30;
+    private static final String SPEC =
+            """
+            apiVersion: quorate.dev/v1
+            kind: EtcdCluster
+            metadata: {name: prod}
+            spec:
+              version: 3.6.16
+              members: 1
+              hosts: [{name: a, local: true, address: 127.0.0.1, clientPort: 2379, peerPort: 2380, dataDir: /srv/a}]
+            """;
 
     @TempDir private Path root;
+    private BackupStore store;
+    private Escrow escrow;
+    private Path object;
+    private ClusterSpec spec;
+    private StoredClusterState home;
+    private SigningKey key;
 
-    private StoredClusterState home() throws IOException {
-        var directory = StateDirectory.open(root.resolve("home")).newCluster("prod").directory();
-        ClusterPki.create(
-                directory.resolve("pki"),
+    @BeforeEach
+    void createState() throws IOException {
+        var address = new StoreAddress.Directory(root.resolve("store"));
+        store = Stores.openOrCreate(address, StoreSettings.DEFAULT);
+        escrow = BackupRepository.open(store, "prod").escrow();
+        object = root.resolve("store/prod/escrow.age");
+        spec =
+                new SpecReader(address.path())
+                        .readStored("spec", SPEC)
+                        .orThrow()
+                        .withEscrow(AgeTestKeys.RECIPIENTS.texts());
+        home = StateDirectory.open(root.resolve("home")).newCluster("prod");
+        var validity = new ClusterPki.Validity(Duration.ofDays(9), Duration.ofDays(9));
+        key = ClusterPki.create(home.pki(), "prod", validity, Instant.now()).signer();
+        home.write(spec);
+        home.write(record(Instant.EPOCH));
+    }
+
+    private static ClusterRecord record(Instant created) {
+        return new ClusterRecord(
+                ClusterRecord.FORMAT,
                 "prod",
-                new ClusterPki.Validity(Duration.ofDays(9), Duration.ofDays(9)),
-                Instant.now());
-        Files.createDirectories(directory.resolve("records"));
-        Files.createDirectories(directory.resolve("scratch"));
-        Files.writeString(directory.resolve("cluster.yaml"), "kind: EtcdCluster\n");
-        Files.writeString(directory.resolve("pki/signer/key.pem"), "a secret\n");
-        Files.createSymbolicLink(directory.resolve("pki/current"), Path.of("signer"));
-        Files.writeString(directory.resolve("records/indexes.json"), "x".repeat(513));
-        Files.writeString(directory.resolve("records/segments"), "a cache");
-        Files.writeString(directory.resolve("scratch/large.db"), "not this");
-        var state =
-                StateDirectory.open(directory.resolve("../..").normalize())
-                        .clusterDirectory(directory.getFileName().toString());
-        state.write(
-                new ClusterRecord(
-                        ClusterRecord.FORMAT,
-                        "prod",
-                        "uid",
-                        "prod-1",
-                        Instant.EPOCH,
-                        ClusterRecord.State.ACTIVE,
-                        ""));
-        return state;
+                "uid",
+                "prod-1",
+                created,
+                ClusterRecord.State.ACTIVE,
+                "");
+    }
+
+    @AfterEach
+    void closeStore() {
+        store.close();
     }
 
     @Test
     void recoveryRecipientsCanUnpackEscrowWithTar() throws Exception {
-        var home = home();
-        try (var store =
-                Stores.openOrCreate(
-                        new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT)) {
-            var backups = BackupRepository.open(store, "prod");
+        Files.writeString(home.scratch().resolve("large.db"), "not this");
+        assertThat(update(home)).isEmpty();
 
-            var object = root.resolve("store/prod/escrow.age");
-
-            assertThat(replaces(backups, home, object)).isTrue();
-            assertThat(replaces(backups, home, object)).isFalse();
-
-            assertThat(Files.readString(object, StandardCharsets.ISO_8859_1))
-                    .startsWith("age-encryption.org/v1")
-                    .doesNotContain("a secret");
-            var unpacked = unpack(object);
-            assertThat(unpacked.resolve("pki/signer/key.pem")).hasContent("a secret\n");
-            assertThat(unpacked.resolve("pki/current/key.pem")).hasContent("a secret\n");
-            assertThat(Files.readSymbolicLink(unpacked.resolve("pki/current")))
-                    .isEqualTo(Path.of("signer"));
-            assertThat(unpacked.resolve("cluster.yaml")).hasContent("kind: EtcdCluster\n");
-            assertThat(unpacked.resolve("records/indexes.json")).hasSize(513);
-            assertThat(unpacked.resolve("records/segments")).doesNotExist();
-            assertThat(unpacked.resolve("scratch")).doesNotExist();
-
-            Files.writeString(home.directory().resolve("pki/signer/key.pem"), "another\n");
-            assertThat(replaces(backups, home, object)).isTrue();
-            Files.delete(object);
-            Files.writeString(object, "replaced outside Quorate");
-            assertThat(replaces(backups, home, object)).isTrue();
-            Files.delete(object);
-            assertThat(replaces(backups, home, object)).isTrue();
+        assertThat(Files.readString(object, StandardCharsets.ISO_8859_1))
+                .startsWith("age-encryption.org/v1")
+                .doesNotContain("PRIVATE KEY");
+        var unpacked = unpack();
+        for (var file : List.of("cluster.yaml", "record.json", "pki/peer-ca/current/key.pem")) {
+            assertThat(unpacked.resolve(file))
+                    .hasSameBinaryContentAs(home.directory().resolve(file));
         }
+        assertThat(unpacked.resolve("pki/peer-ca/current")).isSymbolicLink();
+        assertThat(unpacked.resolve("scratch")).doesNotExist();
+    }
+
+    @Test
+    void uploadsOnlyIfEssentialStateOrStoredObjectChanged() throws Exception {
+        assertThat(Escrow.outdated(home, spec)).isTrue();
+        assertThat(uploads()).isTrue();
+        Files.writeString(home.directory().resolve("records/indexes.json"), "{}");
+        Files.writeString(home.pki().resolve(".key.pem.1.partial"), "half of it");
+        assertThat(Escrow.outdated(home, spec)).isFalse();
+        assertThat(uploads()).isFalse();
+
+        home.openPki().issueClient("app", Duration.ofDays(1), Instant.now());
+        assertThat(Escrow.outdated(home, spec)).isTrue();
+        assertThat(uploads()).isTrue();
+        Files.delete(object);
+        Files.writeString(object, "replaced outside Quorate");
+        assertThat(uploads()).isTrue();
+        Files.delete(object);
+        assertThat(uploads()).isTrue();
+    }
+
+    @Test
+    void uploadToAnotherStoreLeavesEscrowOutdated() throws Exception {
+        assertThat(escrow.update(home, spec, false, Instant.now())).isEmpty();
+
+        assertThat(object).exists();
+        assertThat(Escrow.outdated(home, spec)).isTrue();
     }
 
     /// Members would treat a new state directory as a foreign manager.
     @Test
-    void unpackedEscrowRestoresManagerIdentity() throws Exception {
-        var lost = home();
-        Files.writeString(lost.directory().resolve("record.json"), "{}");
+    void recoveredStateKeepsManagerIdentity() throws Exception {
         var known = StateDirectory.open(root.resolve("home")).managerUid();
+        update(home);
+
+        var found = recover();
+
         var next = StateDirectory.open(root.resolve("next"));
-        try (var store =
-                Stores.openOrCreate(
-                        new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT)) {
-            var backups = BackupRepository.open(store, "prod");
-            backups.updateEscrow(lost, AgeTestKeys.RECIPIENTS);
-            Files.createDirectories(next.root().resolve("clusters"));
-            Files.move(
-                    unpack(root.resolve("store/prod/escrow.age")),
-                    next.root().resolve("clusters/prod"));
-            var found = next.cluster("prod").orElseThrow();
-
-            assertThat(next.managerUid(found)).isEqualTo(known);
-            assertThat(next.managerUid(next.newCluster("other")))
-                    .isEqualTo(next.managerUid())
-                    .isNotEqualTo(known);
-
-            Files.delete(root.resolve("store/prod/escrow.age"));
-            backups.updateEscrow(found, AgeTestKeys.RECIPIENTS);
-            assertThat(unpack(root.resolve("store/prod/escrow.age")).resolve("manager.json"))
-                    .content()
-                    .contains(known);
-        }
+        assertThat(next.managerUid(found)).isEqualTo(known).isNotEqualTo(next.managerUid());
+        assertThat(Escrow.outdated(found, spec)).isFalse();
+        found.write(spec.withMembers(3));
+        assertThat(update(found)).isEmpty();
+        assertThat(open().signed().archive().text("manager.json")).contains(known);
     }
 
     @Test
-    void toleratesRecordsThatChangeConcurrently() throws Exception {
-        var home = home();
-        var records = home.directory().resolve("records");
-        Files.writeString(records.resolve(".reconcile-status.json.1.partial"), "half of it");
-        var done = new AtomicBoolean();
-        try (var store =
-                        Stores.openOrCreate(
-                                new StoreAddress.Directory(root.resolve("store")),
-                                StoreSettings.DEFAULT);
-                var daemon = Executors.newSingleThreadExecutor()) {
-            var writing =
-                    daemon.submit(() -> {
-                        var claim = records.resolve("operation.claim.json");
-                        while (!done.get()) {
-                            Files.writeString(claim, "{}");
-                            Files.delete(claim);
-                        }
-                        return claim;
-                    });
-            try {
-                var backups = BackupRepository.open(store, "prod");
-                for (int time = 0; time < 50; time++) {
-                    assertThat(backups.updateEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
-                }
-            } finally {
-                done.set(true);
-            }
-            assertThat(writing.get()).doesNotExist();
-        }
+    void olderStateDoesNotOverwriteNewerEscrow() throws Exception {
+        update(home);
+        var recovered = recover();
+        recovered.openPki().issueClient("app", Duration.ofDays(1), Instant.now());
+        assertThat(update(recovered)).isEmpty();
+        var newer = Files.readAllBytes(object);
 
-        assertThat(unpack(root.resolve("store/prod/escrow.age")).resolve("records"))
-                .isDirectoryContaining("glob:**/indexes.json")
-                .isDirectoryNotContaining("glob:**.partial");
+        assertThat(update(home).orElseThrow()).contains("newer escrow", "delete prod/escrow.json");
+        assertThat(object).hasBinaryContent(newer);
+
+        Files.delete(root.resolve("store/prod/escrow.json"));
+        assertThat(uploads()).isTrue();
     }
 
-    /// Detects an upload by comparing bytes, because encryption is randomized.
-    private static boolean replaces(BackupRepository backups, StoredClusterState home, Path object)
-            throws Exception {
-        var before = Files.exists(object) ? Files.readAllBytes(object) : new byte[0];
-        assertThat(backups.updateEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
-        return !Arrays.equals(before, Files.readAllBytes(object));
+    @Test
+    void clusterRestoredUnderItsNameReplacesEscrowOfItsPredecessor() throws Exception {
+        update(home);
+        var successor = recover();
+        Files.delete(successor.directory().resolve("records/escrow.json"));
+        successor.write(record(Instant.EPOCH.plusSeconds(1)));
+
+        assertThat(update(successor)).isEmpty();
+        assertThat(update(home).orElseThrow()).contains("newer escrow");
     }
 
     @Test
     void doesNotOverwriteLastCopyOfCaKey() throws Exception {
-        var home = home();
-        try (var store =
-                Stores.openOrCreate(
-                        new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT)) {
-            var backups = BackupRepository.open(store, "prod");
-            backups.updateEscrow(home, AgeTestKeys.RECIPIENTS);
-            var object = root.resolve("store/prod/escrow.age");
-            var whole = Files.readAllBytes(object);
-            Files.delete(home.pki().resolve("peer-ca/current/key.pem"));
+        update(home);
+        var whole = Files.readAllBytes(object);
+        Files.delete(home.pki().resolve("peer-ca/current/key.pem"));
 
-            var warning = backups.updateEscrow(home, AgeTestKeys.RECIPIENTS);
+        assertThat(update(home).orElseThrow()).contains("key.pem");
+        assertThat(object).hasBinaryContent(whole);
+        // An incomplete escrow is better than none.
+        Files.delete(object);
+        assertThat(uploads()).isTrue();
+    }
 
-            assertThat(warning).hasValueSatisfying(lost -> assertThat(lost).contains("key.pem"));
-            assertThat(object).hasBinaryContent(whole);
-            // An incomplete escrow is better than none.
-            Files.delete(object);
-            assertThat(backups.updateEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
-            assertThat(object).exists();
+    /// The recipients are public, so anyone with write access to the store can encrypt a file.
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "echo '# changed' >>cluster.yaml",
+                "echo added >pki/added",
+                "rm record.json",
+                "rm signature.json",
+                "ln -sfn other pki/peer-ca/current"
+            })
+    void rejectsChangedContent(String change) throws Exception {
+        update(home);
+        var unpacked = unpack();
+        var pack = "find * ! -type d | tar cf ../changed.tar -T -";
+        shell(unpacked, pack);
+        encrypt(Files.readAllBytes(root.resolve("changed.tar")));
+        assertThat(open().signed().signer()).isEqualTo(key.verifyingKey());
+
+        shell(unpacked, change + " && " + pack);
+        encrypt(Files.readAllBytes(root.resolve("changed.tar")));
+
+        expectRefusal(ErrorCode.ESCROW_DAMAGED, "sign");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "touch a; tar cPf ../bad.tar --transform s,a,pki/../../a, a",
+                "ln -s /etc a; tar cf ../bad.tar a",
+                "ln -s .. a; tar cf ../bad.tar a",
+                "truncate -s 1G a; tar cSf ../bad.tar a"
+            })
+    void rejectsUnsafeEntries(String script) throws Exception {
+        update(home);
+        shell(Files.createDirectory(root.resolve("bad")), script);
+        encrypt(Files.readAllBytes(root.resolve("bad.tar")));
+
+        expectRefusal(ErrorCode.ESCROW_DAMAGED, "unsafe entry");
+    }
+
+    @Test
+    void rejectsOtherSignerOtherClusterAndCorruption() throws Exception {
+        update(home);
+        var whole = Files.readAllBytes(object);
+        var archive = EscrowArchive.of(home);
+
+        encrypt(archive.pack("prod", 9, Instant.now(), SigningKey.create()));
+        expectRefusal(ErrorCode.SIGNER_NOT_KNOWN, "--trust");
+        encrypt(archive.pack("other", 9, Instant.now(), key));
+        expectRefusal(ErrorCode.ESCROW_DAMAGED, "belongs to cluster other");
+        encrypt("no tar file".repeat(99).getBytes(StandardCharsets.UTF_8));
+        expectRefusal(ErrorCode.ESCROW_DAMAGED, "escrow.age");
+        for (var length : new int[] {0, 30, 200, whole.length - 1}) {
+            Files.write(object, Arrays.copyOf(whole, length));
+            expectRefusal(ErrorCode.ESCROW_DAMAGED, "escrow.age");
         }
     }
 
-    private Path unpack(Path object) throws Exception {
-        var tar = root.resolve("escrow.tar");
+    private void expectRefusal(ErrorCode code, String text) {
+        assertThatThrownBy(this::open)
+                .isInstanceOfSatisfying(
+                        OperatorException.class, e -> assertThat(e.code()).isEqualTo(code))
+                .hasMessageContaining(text);
+    }
+
+    private Optional<String> update(StoredClusterState state) throws InterruptedException {
+        return escrow.update(state, spec, true, Instant.now());
+    }
+
+    /// Detects an upload by comparing bytes, because encryption is randomized.
+    private boolean uploads() throws Exception {
+        var before = Files.exists(object) ? Files.readAllBytes(object) : new byte[0];
+        assertThat(update(home)).isEmpty();
+        return !Arrays.equals(before, Files.readAllBytes(object));
+    }
+
+    private Escrow.Opened open() throws IOException {
+        return escrow.open(AgeTestKeys.right(root), List.of(key.verifyingKey().fingerprint()));
+    }
+
+    private StoredClusterState recover() throws IOException {
+        var state = StateDirectory.open(root.resolve("next")).newCluster("prod");
+        var opened = open();
+        opened.signed().archive().install(state, () -> {});
+        opened.recordIn(state, spec, true);
+        return state;
+    }
+
+    private void encrypt(byte[] content) throws IOException {
+        Files.delete(object);
+        try (var file = Files.newOutputStream(object);
+                var out = AgeTestKeys.RECIPIENTS.encrypt(file)) {
+            out.write(content);
+        }
+    }
+
+    private Path unpack() throws Exception {
         try (var in = Files.newInputStream(object);
                 var opened = AgeTestKeys.right(root).decrypt(in)) {
-            Files.write(tar, opened.readAllBytes());
+            Files.write(root.resolve("escrow.tar"), opened.readAllBytes());
         }
         var target = Files.createDirectory(root.resolve("unpacked"));
-        var process =
-                new ProcessBuilder("tar", "xf", tar.toString(), "-C", target.toString())
-                        .redirectErrorStream(true)
-                        .redirectOutput(root.resolve("tar.log").toFile())
-                        .start();
-        assertThat(process.waitFor(TAR_DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
-        assertThat(process.exitValue()).as(Files.readString(root.resolve("tar.log"))).isZero();
+        shell(target, "tar xf ../escrow.tar");
         return target;
+    }
+
+    private void shell(Path directory, String script) throws Exception {
+        var log = root.resolve("shell.log");
+        var process =
+                new ProcessBuilder("sh", "-ec", script)
+                        .directory(directory.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(log.toFile())
+                        .start();
+        assertThat(process.waitFor(TOOL_DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.exitValue()).as(Files.readString(log)).isZero();
     }
 }

@@ -6,6 +6,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.BackupResultRecorder;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.app.status.DataComparison;
 import dev.quorate.backup.schedule.JobRun;
@@ -195,6 +196,22 @@ public record AutomationService(
                     .addKeyValue("cluster", state.name())
                     .setCause(e)
                     .log("cannot check certificates: {}", e.getMessage());
+        }
+    }
+
+    /// Uploads the escrow if it is outdated. A failure is logged; the status reports it too.
+    public void updateEscrow(StoredClusterState state) throws InterruptedException {
+        try {
+            if (stateAvailable() && !watch(state).stopping()) {
+                new EscrowService(directory, clock)
+                        .retry(state)
+                        .ifPresent(problem ->
+                                LOG.atWarn()
+                                        .addKeyValue("cluster", state.name())
+                                        .log("cannot update the escrow: {}", problem));
+            }
+        } catch (OperatorException | IOException e) {
+            LOG.atDebug().log("cannot record the escrow's failure", e);
         }
     }
 

@@ -4,12 +4,8 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.Errors;
-import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
-import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent;
@@ -17,7 +13,6 @@ import dev.quorate.manager.plan.model.Intent;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 
 /// Plans the commands of a CA rotation. [ChangeService] applies the plans.
 public record CaRotationService(AppContext app) {
@@ -55,28 +50,6 @@ public record CaRotationService(AppContext app) {
                 outage,
                 broken,
                 rotation.bundle());
-    }
-
-    /// Uploads the escrow, if the cluster has one, because it would otherwise lack the new CA keys
-    /// until the next backup.
-    public void updateEscrow(Cluster cluster, ProgressListener progress)
-            throws IOException, InterruptedException {
-        var recipients = new AgeRecipients(cluster.spec().backup().escrow());
-        if (!recipients.any()) {
-            return;
-        }
-        Optional<String> problem;
-        try (var scope = BackupScope.openForWriting(app, cluster.name(), Optional.empty())) {
-            scope.repository()
-                    .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
-            problem = scope.repository().updateEscrow(cluster.state(), recipients);
-        } catch (OperatorException | IOException failed) {
-            problem = Optional.of(Errors.toOperatorException(failed).problem());
-        }
-        if (problem.isPresent()) {
-            progress.note("warning: the escrow does not have the current CAs: " + problem.get());
-            progress.note("next:  quorate backup now -c " + cluster.name());
-        }
     }
 
     private static void requireHealthy(Cluster cluster) throws IOException, InterruptedException {

@@ -37,11 +37,13 @@ public record ClusterCreator(AppContext app) {
     /// @param file the result of [#read]
     /// @param localMembers ignored if there is a file
     /// @param version for local members; empty for the default
+    /// @param escrow the escrow recipients for local members
     public record Request(
             String name,
             Optional<ClusterSpec> file,
             int localMembers,
-            Optional<EtcdVersion> version) {
+            Optional<EtcdVersion> version,
+            List<String> escrow) {
         /// Returns the command line after `quorate`, for the journal and the lock.
         public String command() {
             return "cluster create " + name;
@@ -189,7 +191,8 @@ public record ClusterCreator(AppContext app) {
                         request.name(),
                         request.localMembers(),
                         request.version().orElse(EtcdVersion.DEFAULT),
-                        app.stateDirectory().root().resolve("data").resolve(request.name()));
+                        app.stateDirectory().root().resolve("data").resolve(request.name()))
+                .withEscrow(request.escrow());
     }
 
     /// Reads the spec of a new managed or external cluster.

@@ -43,7 +43,9 @@ public record ClusterService(AppContext app) {
     /// Plans reconciling the cluster with a spec.
     ///
     /// @param file a changed spec; null for the stored one
-    public ChangePlan planApply(Cluster cluster, @Nullable Path file, ProgressListener progress)
+    /// @param escrow escrow recipients to add
+    public ChangePlan planApply(
+            Cluster cluster, @Nullable Path file, List<String> escrow, ProgressListener progress)
             throws IOException, InterruptedException {
         var desired =
                 file == null
@@ -53,7 +55,11 @@ public record ClusterService(AppContext app) {
         return new RolloutService(app)
                 .withFlags(
                         new ChangeService(app)
-                                .plan(cluster, new Intent.Reconcile(), desired, command),
+                                .plan(
+                                        cluster,
+                                        new Intent.Reconcile(),
+                                        desired.withEscrow(escrow),
+                                        command),
                         file == null
                                 ? command
                                 : command + " -f " + ShellText.quoted(file.toString()));

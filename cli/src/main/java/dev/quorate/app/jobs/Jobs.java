@@ -165,13 +165,15 @@ public final class Jobs {
             return;
         }
         try {
-            scanNow(cluster);
+            scanNow(stateDirectory, cluster, clock);
         } finally {
             scans.release();
         }
     }
 
-    private void scanNow(Cluster cluster) throws IOException {
+    /// Like [#scan], but does not wait for other scans.
+    public static void scanNow(StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
+            throws IOException {
         var key = cluster.pki().signer().verifyingKey();
         try (var opened = ClusterStore.open(stateDirectory, cluster)) {
             // Take the time first: objects that are uploaded during the listing may be missing from
@@ -182,7 +184,8 @@ public final class Jobs {
             var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
             var restore =
                     chain.isPresent()
-                            ? estimateRestoreTime(chain.get(), opened, cluster.spec().members())
+                            ? estimateRestoreTime(
+                                    stateDirectory, chain.get(), opened, cluster.spec().members())
                             : Optional.<Duration>empty();
             RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());
@@ -191,8 +194,8 @@ public final class Jobs {
     }
 
     /// Estimates the restore time. Returns empty if there are no measurements to base it on.
-    private Optional<Duration> estimateRestoreTime(
-            RestoreChain chain, ClusterStore from, int members) {
+    private static Optional<Duration> estimateRestoreTime(
+            StateDirectory stateDirectory, RestoreChain chain, ClusterStore from, int members) {
         var estimate =
                 RestoreRates.read(stateDirectory.root())
                         .estimate(chain, from.address().toString(), members);

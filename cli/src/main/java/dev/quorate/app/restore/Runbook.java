@@ -33,11 +33,11 @@ final class Runbook {
         if (external.isPresent()) {
             runbook.external(external.get());
         } else {
-            runbook.memberLost();
+            runbook.everythingLost();
+ runbook.memberLost();
             runbook.quorumLost();
             runbook.dataDeleted();
             runbook.managerLost();
-            runbook.everythingLost();
         }
         runbook.drills();
         return List.copyOf(runbook.lines);
@@ -379,19 +379,19 @@ final class Runbook {
         recoverState(
                 "The state directory `%s` holds the CAs, the signing key and the journal, which are required to manage the cluster. Restore it promptly. If you have a copy, put it at the same path with the same owner, then check:"
                         .formatted(facts.stateRoot()));
-        text(
-                "",
-                "If the state directory cannot be recovered, restore into a new cluster from the"
-                    + " backup store, on any machine with Quorate. `--trust` identifies the signing"
-                    + " key:",
-                "");
-        shell(commands.elsewhere());
-        serverAccess();
-        localStoreWarning();
-    }
+        text("", "If the state cannot be recovered, restore into a new cluster from the backup store, on any machine with Quorate. Its clients need new certificates:", "");
+ shell(commands.elsewhere());
+ serverAccess();
+ localStoreWarning();
+ }
 
     /// @param directoryText the instructions for a state that is not shared
     private void recoverState(String directoryText) {
+ if (!facts.spec().backup().escrow().isEmpty()) {
+ text("On a new machine, recover the spec, the keys and the hosts' public keys from the escrow. `%s` is the identity of an escrow recipient. The command checks the escrow's signature, changes no member, and ends with the status:".formatted(RunbookCommands.RECOVERY), "");
+ shell(commands.recoverManager());
+ text("", "Then install the daemon there, and make sure that the old one does not return.", "", "### Without the escrow", "");
+ }
         text(
                 facts.sharedState()
                         .map(url ->
@@ -399,44 +399,8 @@ final class Runbook {
                                         .formatted(url))
                         .orElse(directoryText),
                 "");
-        checkManager();
-        if (!facts.spec().backup().escrow().isEmpty()) {
-            escrow();
-        }
-    }
-
-    private void checkManager() {
+        
         shell(commands.cluster("cluster status"), "quorate ops list");
-    }
-
-    private void escrow() {
-        // The directory of a shared state has only copies, and cannot become a state itself.
-        var home = facts.stateRoot() + (facts.sharedState().isPresent() ? "-recovered" : "");
-        text(
-                "",
-                "If you have no copy, use the escrow file `%s/%s/escrow.age`. Download it with any client for the backup store. You also need `recovery.txt`, the identity of one of these recipients: %s. Anyone with write access to the store could replace the file, so this script unpacks it only if its signing key matches the fingerprint above:"
-                        .formatted(
-                                store(), name, String.join(", ", facts.spec().backup().escrow())),
-                "",
-                "```",
-                "age -d -i recovery.txt escrow.age | tar xO pki/signer/key.pem |",
-                "    openssl pkey -pubout -outform DER | openssl dgst -sha256 -binary | base64 |",
-                "    grep -F '%s' &&".formatted(facts.fingerprint().replaceFirst("^SHA256:", "")),
-                "mkdir -p -m 700 %s/clusters/%s &&".formatted(home, name),
-                "age -d -i recovery.txt escrow.age | tar x -C %s/clusters/%s"
-                        .formatted(home, name));
-        facts.sharedState().ifPresent(_ -> text("export QUORATE_STATE= QUORATE_HOME=" + home));
-        text("```", "");
-        checkManager();
-        facts.sharedState()
-                .ifPresent(url -> {
-                    text(
-                            "",
-                            "After you have unpacked the escrow of every cluster, share the state"
-                                    + " again:",
-                            "");
-                    shell("quorate state migrate --to %s-recovered".formatted(url));
-                });
     }
 
     private void everythingLost() {
@@ -445,10 +409,18 @@ final class Runbook {
                 "## Everything is lost",
                 "",
                 "You need Quorate %s or later, %s, and the signing key fingerprint from this page. On a new machine, run:"
-                        .formatted(facts.toolVersion(), String.join(", ", needed())),
-                "");
-        shell(commands.elsewhere());
-        serverAccess();
+                        .formatted(facts.toolVersion(), String.join(", ", needed())), "");
+ if (facts.spec().backup().escrow().isEmpty()) {
+ shell(commands.elsewhere());
+ serverAccess();
+ text("", "This creates a cluster with another name and new CAs, because there is no escrow. To keep both in the future, add `backup.escrow` to the spec.");
+ } else {
+ shell(commands.recoverAll());
+ text("", "`%s` is the identity of an escrow recipient. The cluster keeps its name, its CAs and its backups, so clients keep their certificates. To use other hosts or addresses, run `quorate host trust -f SPEC`, and add `-f SPEC` to the last command.".formatted(RunbookCommands.RECOVERY));
+ if (commands.onServers()) {
+ text("", "If `host trust` reports a changed key, compare the fingerprint on the server's console, and add `--replace HOST`.");
+ }
+ }
         localStoreWarning();
     }
 

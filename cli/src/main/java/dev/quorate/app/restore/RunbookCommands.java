@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 /// identity file.
 record RunbookCommands(RunbookFacts facts) {
     static final String IDENTITY = "identity.txt";
+ static final String RECOVERY = "recovery.txt";
 
     /// Builds `quorate NOUN VERB ... -c NAME`.
     String cluster(String command) {
@@ -50,7 +51,19 @@ record RunbookCommands(RunbookFacts facts) {
                 elsewhere("run", store, trust));
     }
 
-    /// Builds the command that restores the latest point in place.
+    /// Builds the command that recovers the state from the escrow, on any machine.
+ String recoverManager() {
+ var store = facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
+ return line(cluster("dr recover-manager"), List.of(store, List.of("--identity", RECOVERY, "--trust", facts.fingerprint())));
+ }
+
+ /// Builds the commands that recover the state and then the cluster on empty hosts.
+ List<String> recoverAll() {
+ var quorum = line(cluster("dr recover-quorum"), List.of(identity()));
+ return onServers() ? List.of(recoverManager(), cluster("host trust"), quorum) : List.of(recoverManager(), quorum);
+ }
+
+ /// Builds the command that restores the latest point in place.
     String inPlace() {
         return withIdentity("restore run --latest --in-place --confirm " + name());
     }

@@ -54,14 +54,16 @@ public record Condition(
         JOB_FAILING("JobFailing", Severity.WARNING),
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
         DRILL_FAILED("DrillFailed", Severity.WARNING),
-        CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
+        ESCROW_OUTDATED("EscrowOutdated", Severity.WARNING),
+ CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
         HOOK_FAILING("HookFailing", Severity.WARNING),
         ROLLOUT_INCOMPLETE("RolloutIncomplete", Severity.WARNING),
         SSH_UNREACHABLE("SshUnreachable", Severity.WARNING),
         MEMBER_UNREACHABLE("MemberUnreachable", Severity.WARNING),
         NEW_LINEAGE("NewLineage", Severity.WARNING),
         DAEMON_NOT_RUNNING("DaemonNotRunning", Severity.WARNING),
-        REPAIR_PAUSED("RepairPaused", Severity.INFO),
+        ESCROW_MISSING("EscrowMissing", Severity.WARNING),
+ REPAIR_PAUSED("RepairPaused", Severity.INFO),
         MEMBER_IN_MAINTENANCE("MemberInMaintenance", Severity.INFO);
 
         private final String text;

@@ -111,6 +111,7 @@ public final class Conditions {
         }
         rollout(spec, view).ifPresent(conditions::add);
         conditions.addAll(recovery.conditions());
+ EscrowCondition.of(state, spec, recovery.daemonRunning()).ifPresent(conditions::add);
         certificates.stream()
                 .min(Comparator.comparing(Usable::notAfter))
                 .filter(_ -> invalid.isEmpty())

@@ -49,6 +49,11 @@ public final class CertsIssueCommand extends BaseCommand {
     @Mixin private OutputOptions output;
 
     @Override
+ protected boolean changesState() {
+ return true;
+ }
+
+ @Override
     public Integer call() throws IOException {
         if (name.equals(ClusterPki.OWN_CLIENT)) {
             throw usageError(

@@ -51,9 +51,7 @@ public final class RotateCaCommand extends CommandGroup {
                     warn("the cluster is unavailable while its only member restarts");
                 }
                 run(plan, cluster);
-                if (!change.dryRun) {
-                    new CaRotationService(app()).updateEscrow(cluster, terminal());
-                }
+                
             }
             return ExitCode.DONE;
         }

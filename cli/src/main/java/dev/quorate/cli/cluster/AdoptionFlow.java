@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import java.util.List;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.adoption.AdoptionService;
@@ -94,9 +95,9 @@ record AdoptionFlow(
     }
 
     /// Checks a changed spec and, unless this is a dry run, stores it.
-    int apply(Cluster cluster, @Nullable Path file, @Nullable String confirm)
+    int apply(Cluster cluster, @Nullable Path file, List<String> escrow, @Nullable String confirm)
             throws IOException, InterruptedException {
-        var desired = service.planChange(cluster, file, terminal);
+        var desired = (file == null && !escrow.isEmpty() ? cluster.spec() : service.planChange(cluster, file, terminal)).withEscrow(escrow);
         var changes = SpecDiff.between(cluster.spec(), desired);
         var unchanged = changes.isEmpty();
         PlanView.printChanges(terminal, changes);

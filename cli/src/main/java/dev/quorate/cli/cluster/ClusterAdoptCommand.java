@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.ConnectionSettings;
@@ -55,6 +56,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     @Mixin private ConnectionOptions connection;
     @Mixin private StoreOptions store;
+@Mixin private EscrowOption escrow;
 
     @Option(
             names = "--recipient",
@@ -80,6 +82,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             throw usageError(String.valueOf(malformed.getMessage()));
         }
         var address = store.address(spec.commandLine());
+ var escrowKeys = escrow.recipients(spec.commandLine());
         var service = new AdoptionService(app());
         var nodes = new NodeDiscovery(app(), name);
         var resolved =
@@ -112,7 +115,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                 .ifPresent(password ->
                         secrets.put(external.login().orElseThrow().passwordFile(), password));
         return new AdoptionFlow(service, terminal(), change, output.format, caller())
-                .adopt(service.spec(name, external, address, keys), secrets, true);
+                .adopt(service.spec(name, external, address, keys).withEscrow(escrowKeys), secrets, true);
     }
 
     private void print(ConnectionSettings.Resolved resolved) {

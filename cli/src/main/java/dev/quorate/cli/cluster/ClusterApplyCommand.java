@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.certs.CertificateService;
@@ -51,10 +52,12 @@ public final class ClusterApplyCommand extends ChangeCommand {
     private @Nullable String confirm;
 
     @Mixin private ClusterOption option;
+@Mixin private EscrowOption escrow;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var service = new ClusterService(app());
+ var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = app().open(option.required())) {
             if (cluster.isExternal()) {
                 return new AdoptionFlow(
@@ -63,10 +66,10 @@ public final class ClusterApplyCommand extends ChangeCommand {
                                 change,
                                 output.format,
                                 caller())
-                        .apply(cluster, file, confirm);
+                        .apply(cluster, file, escrowKeys, confirm);
             }
             awaitReady(cluster);
-            var plan = service.planApply(cluster, file, terminal());
+            var plan = service.planApply(cluster, file, escrowKeys,  terminal());
             execute(
                     plan,
                     () -> terminal().confirmSpec(change, confirm, cluster.name(), plan.changes()),

@@ -1,5 +1,7 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.app.backup.EscrowService;
+import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.cluster.ClusterCreator;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -58,7 +61,9 @@ public final class ClusterCreateCommand extends ChangeCommand {
             description = "etcd version for --local (default: the newest 3.6).")
     private @Nullable String version;
 
-    static final class Source {
+    @Mixin private EscrowOption escrow;
+
+static final class Source {
         @Option(
                 names = "--local",
                 paramLabel = "N",
@@ -106,7 +111,11 @@ public final class ClusterCreateCommand extends ChangeCommand {
             print(
                     creator.apply(plan, change.timeouts(), caller(), terminal),
                     "Cluster \"%s\" created".formatted(name));
-            terminal.next(
+            if (EscrowService.missing(plan.spec())) {
+ terminal.note("warning: without an escrow, the CAs are lost if this machine is lost");
+ terminal.next(EscrowService.enable(name));
+ }
+ terminal.next(
                     "eval \"$(quorate cluster env -c %s)\"; etcdctl member list".formatted(name));
         }
         return ExitCode.DONE;
@@ -117,10 +126,11 @@ public final class ClusterCreateCommand extends ChangeCommand {
         if (name != null) {
             checkName(name);
         }
-        if (source.file != null) {
-            var read = creator.read(name, source.file, terminal());
+        var escrowKeys = escrow.recipients(spec.commandLine());
+ if (source.file != null) {
+ var read = creator.read(name, source.file, terminal()).withEscrow(escrowKeys);
             checkName(read.name());
-            return new ClusterCreator.Request(read.name(), Optional.of(read), 0, Optional.empty());
+            return new ClusterCreator.Request(read.name(), Optional.of(read), 0, Optional.empty(), escrowKeys);
         }
         if (name == null) {
             throw usageError("--local requires NAME");
@@ -130,7 +140,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
                 Optional.empty(),
                 source.local,
                 Optional.ofNullable(version)
-                        .map(text -> EtcdVersionOption.parse(text, spec.commandLine())));
+                        .map(text -> EtcdVersionOption.parse(text, spec.commandLine())), escrowKeys);
     }
 
     private void checkName(String given) {

@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import java.util.List;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.cluster.ClusterService;
@@ -56,10 +57,10 @@ public final class ClusterPlanCommand extends BaseCommand {
                                 dryRun,
                                 output.format,
                                 caller())
-                        .apply(cluster, file, null);
+                        .apply(cluster, file, List.of(), null);
             }
             AppContext.requireNotDestroyed(cluster);
-            var plan = service.planApply(cluster, file, terminal);
+            var plan = service.planApply(cluster, file, List.of(),  terminal);
             PlanView.printDryRun(terminal, plan, output.format);
             ClusterApplyCommand.printDrift(terminal, cluster.name(), service.flagDrift(plan));
         }

@@ -1,5 +1,7 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.cli.command.Environment;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.Text;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.MemberStatus.State;
@@ -83,13 +85,17 @@ public final class ClusterStatusCommand extends BaseCommand {
     }
 
     private void printText(ClusterStatus status) {
-        var terminal = terminal();
-        new StatusView(status, output.format == Format.WIDE, StatusView.useColor(environment()))
-                .lines()
-                .forEach(terminal::data);
-        terminal.data("");
-        MemberTable.print(terminal, status.members(), output.format);
-        if (deadlineMayBeTooShort(status)) {
+ print(terminal(), environment(), status, output.format, deadline);
+ }
+
+ /// Prints a status as text.
+ ///
+ /// @param deadline the time that each member had to respond
+ public static void print(Terminal terminal, Environment environment, ClusterStatus status, Format format, Duration deadline) {
+ new StatusView(status, format == Format.WIDE, StatusView.useColor(environment)).lines().forEach(terminal::data);
+ terminal.data("");
+ MemberTable.print(terminal, status.members(), format);
+ if (deadlineMayBeTooShort(status)) {
             terminal.note(
                     "note:  members had %s to serve a linearizable read; on a busy machine, try --deadline 10s"
                             .formatted(Text.duration(deadline)));

@@ -1,5 +1,6 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 
@@ -39,12 +40,26 @@ public abstract class BaseCommand implements Callable<Integer> {
         return app;
     }
 
-    /// Closes what [#app] has opened. This is called after the command has run.
-    public final synchronized void finish() {
-        if (app != null) {
-            app.close();
-        }
-    }
+    /// Returns whether this run may change a cluster's spec, record or keys. Such commands have
+ /// `--dry-run`, unless they override this.
+ protected boolean changesState() {
+ var dryRun = spec.findOption("--dry-run");
+ return dryRun != null && !dryRun.<Boolean>getValue();
+ }
+
+ /// Updates the escrows and closes what [#app] has opened. This is called after the command has
+ /// run, even if it failed.
+ public final synchronized void finish() {
+ if (app == null) {
+ return;
+ }
+ var clock = app.clock();
+ try {
+ app.openedState().filter(_ -> changesState()).ifPresent(state -> new EscrowService(state, clock).updateAll(terminal()));
+ } finally {
+ app.close();
+ }
+ }
 
     protected final Caller caller() {
         return Caller.of(environment().variables());

@@ -34,6 +34,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Holder;
@@ -291,6 +292,11 @@ public final class Cluster implements AutoCloseable {
 
     public ClusterSpec spec() throws IOException {
         return context.spec();
+    }
+
+    /// Returns the backup store in the spec, or else the default one.
+    public StoreAddress backupStore() throws IOException {
+        return spec().backup().store().orElse(new StoreAddress.Directory(stateDirectory.store()));
     }
 
     public MemberVersions memberVersions() throws IOException {

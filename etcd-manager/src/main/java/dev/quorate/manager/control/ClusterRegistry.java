@@ -43,6 +43,11 @@ import java.util.stream.Stream;
 /// Finds the clusters in a state directory, and creates the record and certificates of new ones.
 /// Bootstrapping the members is a separate operation.
 public final class ClusterRegistry {
+    /// The remedy for a state that has no clusters.
+    public static final String RECOVER_MANAGER =
+            "quorate dr recover-manager --store URL --identity FILE --trust FINGERPRINT"
+                    + "  # if the manager's state was lost";
+
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRegistry.class);
 
     private final StateDirectory stateDirectory;
@@ -59,20 +64,17 @@ public final class ClusterRegistry {
 
     /// @throws OperatorException [Failure#NOT_FOUND] if the cluster does not exist
     public Cluster open(String name) throws IOException {
-        var known =
-                stateDirectory
-                        .cluster(name)
-                        .orElseThrow(() ->
-                                new OperatorException(
-                                        Failure.NOT_FOUND,
-                                        ErrorCode.NO_SUCH_CLUSTER,
-                                        "cluster \"%s\" not found in %s"
-                                                .formatted(
-                                                        name,
-                                                        stateDirectory.stateStore().location("")),
-                                        "Nothing was changed.",
-                                        "quorate cluster list"));
-        return Cluster.open(stateDirectory, known, clock);
+        var known = stateDirectory.cluster(name);
+        if (known.isEmpty()) {
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.NO_SUCH_CLUSTER,
+                    "cluster \"%s\" not found in %s"
+                            .formatted(name, stateDirectory.stateStore().location("")),
+                    "Nothing was changed.",
+                    stateDirectory.clusters().isEmpty() ? RECOVER_MANAGER : "quorate cluster list");
+        }
+        return Cluster.open(stateDirectory, known.get(), clock);
     }
 
     /// Returns the cluster whose backups a name refers to. While a restore under the same name is

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The desired state of a cluster, stored in `cluster.yaml`.
 ///
@@ -116,7 +117,7 @@ public record ClusterSpec(
     /// @param store the backup store; empty for `store` in the state directory
     /// @param recipients age public keys to encrypt backups for; empty disables encryption
     /// @param escrow age public keys for the escrow copy of Quorate's own keys and records, which
-    ///   is stored with each backup; empty disables escrow
+    ///   is stored with the backups; empty disables escrow
     /// @param snapshots the snapshot schedule, if any
     /// @param archive continuous archiving, if enabled
     /// @param verification scheduled verification of stored backups, if enabled
@@ -269,6 +270,20 @@ public record ClusterSpec(
                         backup.store(),
                         wanted,
                         backup.escrow(),
+                        backup.snapshots(),
+                        backup.archive(),
+                        backup.retention(),
+                        backup.verification());
+        return with(members, hosts, updated);
+    }
+
+    /// Returns a copy with further escrow recipients.
+    public ClusterSpec withEscrow(List<String> added) {
+        var updated =
+                new BackupSettings(
+                        backup.store(),
+                        backup.recipients(),
+                        Stream.concat(backup.escrow().stream(), added.stream()).distinct().toList(),
                         backup.snapshots(),
                         backup.archive(),
                         backup.retention(),

@@ -14,6 +14,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -87,12 +89,9 @@ public record HostKey(
 
     /// Makes this key the host's only key in a `known_hosts` file.
     public void recordIn(Path file) throws IOException, InterruptedException {
-        if (!Files.exists(file)) {
-            DurableFiles.directoryOfOwner(Objects.requireNonNull(file.getParent()));
-            DurableFiles.replace(file, new byte[0]);
-            DurableFiles.giveToOwner(file);
-        }
-        if (refusal.filter(error -> error.code() == ErrorCode.SSH_HOST_KEY_CHANGED).isPresent()) {
+        if (Files.exists(file)
+                && refusal.filter(error -> error.code() == ErrorCode.SSH_HOST_KEY_CHANGED)
+                        .isPresent()) {
             // ssh-keygen also finds hashed names. It keeps the previous file as FILE.old.
             var owner = Files.getOwner(file);
             var removal =
@@ -104,13 +103,58 @@ public record HostKey(
             }
             Files.setOwner(file, owner);
         }
+        append(file, "%s %s %s\n".formatted(name, type, base64));
+    }
+
+    /// Returns the lines that ssh uses for a host, from all `known_hosts` files that it reads.
+    public static String recorded(SshConnection connection)
+            throws IOException, InterruptedException {
+        var command = new ArrayList<>(List.of("ssh", "-G"));
+        command.addAll(connection.sshOptions());
+        command.addAll(List.of("--", connection.destination()));
+        var result = run(command);
+        if (!result.succeeded()) {
+            throw new IOException("cannot read the SSH configuration: " + result.lastLine());
+        }
+        var config = new HashMap<String, String>();
+        result.output()
+                .lines()
+                .map(line -> line.split(" ", 2))
+                .forEach(pair -> config.put(pair[0], pair[pair.length - 1]));
+        var host = config.getOrDefault("hostname", connection.destination());
+        var port = config.getOrDefault("port", "22");
+        var name =
+                config.getOrDefault(
+                        "hostkeyalias", port.equals("22") ? host : "[%s]:%s".formatted(host, port));
+        // The output does not quote paths, and the state directory may have a space.
+        var files = new LinkedHashSet<>(List.of(connection.knownHosts().toString()));
+        for (var option : List.of("globalknownhostsfile", "userknownhostsfile")) {
+            files.addAll(List.of(config.getOrDefault(option, "").split(" ", -1)));
+        }
+        var lines = new LinkedHashSet<String>();
+        for (var file : files) {
+            if (Files.isRegularFile(Path.of(file))) {
+                var found = run(List.of("ssh-keygen", "-F", name, "-f", file));
+                found.output()
+                        .lines()
+                        .filter(line -> found.succeeded() && !line.startsWith("#"))
+                        .forEach(line -> lines.add(line + "\n"));
+            }
+        }
+        return String.join("", lines);
+    }
+
+    /// Appends lines to a `known_hosts` file, which is created if necessary.
+    public static void append(Path file, String lines) throws IOException {
+        if (!Files.exists(file)) {
+            DurableFiles.directoryOfOwner(Objects.requireNonNull(file.getParent()));
+            DurableFiles.replace(file, new byte[0]);
+            DurableFiles.giveToOwner(file);
+        }
         var content = Files.readString(file, StandardCharsets.ISO_8859_1);
         var separator = content.isEmpty() || content.endsWith("\n") ? "" : "\n";
         Files.writeString(
-                file,
-                "%s%s %s %s\n".formatted(separator, name, type, base64),
-                StandardOpenOption.APPEND,
-                StandardOpenOption.SYNC);
+                file, separator + lines, StandardOpenOption.APPEND, StandardOpenOption.SYNC);
     }
 
     private static ExternalCommand.Result run(List<String> command)

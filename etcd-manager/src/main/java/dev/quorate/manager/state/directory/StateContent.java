@@ -25,7 +25,6 @@ record StateContent(Map<String, String> values, Map<String, Map<String, Entry>> 
                     "record.json",
                     StoredClusterState.MANAGER,
                     "restore-abandoned",
-                    "escrow.sha256",
                     "spool/archived.json",
                     "spool/pending-snapshot");
 

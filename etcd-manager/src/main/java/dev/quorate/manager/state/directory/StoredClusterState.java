@@ -52,7 +52,7 @@ public final class StoredClusterState implements ClusterState {
     private static final String SPEC = "cluster.yaml";
     private static final String PKI = "pki";
     private static final String PASSWORD = "password";
-    private static final String COPIED_CA = "etcd-ca.crt";
+    public static final String COPIED_CA = "etcd-ca.crt";
     static final List<String> CREDENTIALS =
             List.of(PASSWORD, COPIED_CA, ExternalSpec.COPIED_CLIENT_FILE);
     private static final String RESTORE_ABANDONED = "restore-abandoned";

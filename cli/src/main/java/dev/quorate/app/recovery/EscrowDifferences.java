@@ -1,0 +1,92 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.MemberStatus;
+import dev.quorate.backup.catalog.ClusterManifest;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.SshTarget;
+import dev.quorate.backup.capture.SnapshotBackup;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateEncodingException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/// Compares a cluster that was recovered from an escrow with its status and with this machine.
+record EscrowDifferences(Cluster cluster, ClusterStatus status) {
+    /// Returns the spec with the size and the version of the running cluster. The size is never
+    /// reduced, because a member may be missing only until it is replaced.
+    ClusterSpec alignedSpec() {
+        var spec = status.spec();
+        if (cluster.isExternal() || !status.confirmed()) {
+            return spec;
+        }
+        var voters = Math.min(status.quorum().voters(), spec.hosts().size());
+        return status.members().stream()
+                .flatMap(member -> member.version().flatMap(EtcdVersion::reported).stream())
+                .max(Comparator.naturalOrder())
+                .map(spec::withVersion)
+                .orElse(spec)
+                .withMembers(Math.max(spec.members(), voters));
+    }
+
+    /// Reports the files that a spec names and this machine lacks.
+ static List<String> missingFiles(ClusterSpec spec) {
+ var files = new TreeSet<Path>();
+        spec.accessibleHosts()
+                .forEach(host -> host.ssh().flatMap(SshTarget::identityFile).ifPresent(files::add));
+        spec.endpointsHook().stream().limit(1).map(Path::of).filter(Path::isAbsolute).forEach(files::add);
+        spec.external()
+                .ifPresent(external -> {
+                    external.caFile().ifPresent(files::add);
+                    external.client()
+                            .ifPresent(pair -> files.addAll(List.of(pair.certFile(), pair.keyFile())));
+                    external.login().ifPresent(login -> files.add(login.passwordFile()));
+                });
+        return files.stream().filter(file -> !Files.exists(file)).map("%s is missing on this machine; copy it here, or change the path with `cluster apply -f`"::formatted).toList();
+ }
+
+ /// Returns the differences that only the operator can resolve.
+ ///
+ /// @param later a trusted `cluster.json` that is newer than the escrow
+ List<String> warnings(Optional<ClusterManifest> later) throws IOException {
+ var spec = status.spec();
+ var warnings = new ArrayList<String>();
+ if (cluster.isExternal()) { return warnings;
+        }
+        for (var member : status.members()) {
+            if (member.host().isEmpty()) {
+                warnings.add(
+                        "member %s (%s) is on a host that the spec lacks; add the host to a copy of %s, and run: quorate cluster apply -c %s -f COPY"
+                                .formatted(
+                                        member.label(),
+                                        member.peerUrl().orElse("unknown address"),
+                                        cluster.state().specFile(),
+                                        spec.name()));
+            }
+        }
+        if (status.confirmed() && status.quorum().voters() < spec.members()) {
+            warnings.add(
+                    "the cluster has fewer voters than the spec; if that is intended, run: quorate cluster scale %d -c %s"
+                            .formatted(status.quorum().voters(), spec.name()));
+        }
+        var ca = SnapshotBackup.pem(cluster.pki().clientCaCertificate());
+        if (later.filter(found -> !ca.equals(found.caCertificates().get("client"))).isPresent()
+                || status.members().stream()
+                        .flatMap(member -> member.problem().stream())
+                        .anyMatch(problem -> problem.matches("(?is).*(certificate|PKIX).*"))) {
+            warnings.add(
+                    "the members may use other CAs than the escrow has; if they were rotated later,"
+                            + " recover a newer copy of the escrow or of the state");
+        }
+        return warnings;
+    }
+}

@@ -1,0 +1,268 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Errors;
+import dev.quorate.app.backup.EscrowService;
+import dev.quorate.app.status.Condition;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.StatusService;
+import dev.quorate.backup.catalog.ClusterManifest;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Escrow;
+import dev.quorate.backup.repository.EscrowArchive;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.host.ssh.HostKey;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Recovers the state of clusters from their escrows in a backup store.
+///
+/// @param trusted the fingerprints of the clusters' signing keys
+public record ManagerRecovery(
+        AppContext app, StoreAddress address, AgeIdentities identities, List<String> trusted) {
+    /// Marks a state that this service has not completed, so that a rerun may continue it.
+    private static final String INCOMPLETE = "recovering";
+
+    /// The authenticated escrows, and the clusters that cannot be recovered.
+    public record Plan(List<Candidate> clusters, List<Skipped> skipped) {}
+
+    /// @param escrowed the spec in the escrow
+    /// @param spec the newest signed spec, with the store that was given
+    /// @param later `cluster.json`, if it is trusted and newer than the escrow
+    public record Candidate(
+            Escrow.Opened escrow,
+            ClusterSpec escrowed,
+            ClusterSpec spec,
+            Optional<ClusterManifest> later) {}
+
+    /// @param failed whether the cluster's signer is trusted, and its escrow is unusable
+    public record Skipped(String name, boolean failed, String problem, String remedy) {}
+
+    /// @param changes how the recovered spec differs from the spec in the escrow
+    /// @param warnings the differences that only the operator can resolve
+    /// @param status empty for a dry run, or if a warning says why it is unknown
+    public record Recovered(
+            String name,
+            Instant escrowWrittenAt,
+            List<SpecDiff.Change> changes,
+            List<String> warnings,
+            Optional<ClusterStatus> status) {}
+
+    /// Downloads and authenticates the escrows. Writes nothing.
+    ///
+    /// @param name null for every cluster in the store
+    /// @throws OperatorException if no cluster can be recovered
+    public Plan plan(@Nullable String name) throws IOException {
+        var plan = new Plan(new ArrayList<>(), new ArrayList<>());
+        var errors = new ArrayList<OperatorException>();
+        var directory = app.stateDirectory();
+        try (var store = Stores.open(address)) {
+            var names = store.folders().stream().filter(DnsLabel::isValid).toList();
+            for (var each : names.stream().filter(at -> name == null || at.equals(name)).toList()) {
+                var repository = BackupRepository.open(store, each);
+                // The store names this signer. It only selects the error and the exit code.
+                var wanted =
+                        repository.namedSigner().filter(key -> trusted.contains(key.fingerprint()));
+                try {
+                    plan.clusters().add(candidate(directory, repository));
+                } catch (OperatorException e) {
+                    var unusable =
+                            e.code() != ErrorCode.CLUSTER_EXISTS
+                                    && e.code() != ErrorCode.ESCROW_MISSING;
+                    var failed = wanted.isPresent() && unusable;
+                    plan.skipped().add(new Skipped(each, failed, e.problem(), e.remedy()));
+                    errors.add(wanted.isPresent() ? 0 : errors.size(), e);
+                }
+            }
+            if (plan.clusters().isEmpty()) {
+                throw errors.isEmpty() ? notFound(name, names) : withOthers(errors);
+            }
+        }
+        return plan;
+    }
+
+    private static OperatorException withOthers(List<OperatorException> errors) {
+        var first = errors.getFirst();
+        var problems = errors.stream().map(OperatorException::problem).toList();
+        return new OperatorException(
+                first.failure(),
+                first.code(),
+                String.join("\n", problems),
+                "Nothing was changed.",
+                first.remedy());
+    }
+
+    private OperatorException notFound(@Nullable String name, List<String> names) {
+        return new OperatorException(
+                Failure.NOT_FOUND,
+                ErrorCode.NO_SUCH_CLUSTER,
+                "%s found in %s"
+                        .formatted(name == null ? "no clusters" : "no cluster " + name, address),
+                "Nothing was changed.",
+                names.isEmpty()
+                        ? "check --store: it is the folder above the cluster's name"
+                        : "choose one of %s with -c NAME".formatted(String.join(", ", names)));
+    }
+
+    private Candidate candidate(StateDirectory directory, BackupRepository repository)
+            throws IOException {
+        var name = repository.cluster();
+        requireUnused(directory.clusterDirectory(name));
+        if (!repository.escrow().exists()) {
+            var store = ShellText.arguments(ClusterStore.arguments(address));
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.ESCROW_MISSING,
+                    "cluster \"%s\" has no escrow in %s".formatted(name, address),
+                    "Nothing was changed.",
+                    ("quorate cluster adopt %1$s --discover%2$s --trust FINGERPRINT  # if it was adopted: continues its backups\n"
+                                    + "quorate restore run -c %1$s --latest --as NEW_NAME -f SPEC%2$s --trust FINGERPRINT --identity FILE  # if it was managed")
+                            .formatted(name, store));
+        }
+        var escrow = repository.escrow().open(identities, trusted);
+        var signed = escrow.signed();
+        var reader = new SpecReader(directory.store());
+        var escrowed =
+                reader.readStored("escrow.age", signed.archive().text(EscrowArchive.SPEC)).orThrow();
+        var later =
+                repository.spec(signed.signer()).isEmpty()
+                        ? Optional.<ClusterManifest>empty()
+                        : repository
+                                .clusterManifest()
+                                .filter(found -> found.signatureStatus().isSignedBy(signed.signer()))
+                                .map(ClusterManifest.Found::manifest)
+                                .filter(found -> found.updatedAt().isAfter(signed.writtenAt()));
+        var spec =
+                later.map(found -> reader.readStored("cluster.json", found.spec()).orThrow())
+                        .orElse(escrowed);
+        var configured = spec.backup().store().orElse(new StoreAddress.Directory(directory.store()));
+        spec = configured.equals(address) ? spec : spec.withStore(address);
+        directory.sharing().requireSafe(spec);
+        return new Candidate(escrow, escrowed, spec, later);
+    }
+
+    private static void requireUnused(StoredClusterState state) throws IOException {
+        if (EscrowArchive.wouldReplace(state) && !state.store().exists(state.key(INCOMPLETE))) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.CLUSTER_EXISTS,
+                    "cluster \"%s\" already has state in %s"
+                            .formatted(state.name(), state.store().location("")),
+                    "Nothing was changed.",
+                    "quorate cluster status -c %s\nto recover it anyway, set QUORATE_HOME to an empty directory, or QUORATE_STATE to an empty prefix"
+                            .formatted(state.name()));
+        }
+    }
+
+    /// Returns what [#apply] would do, as far as it is known without the cluster.
+    public Recovered dryRun(Candidate candidate) {
+        return result(candidate, candidate.spec(), List.of(), Optional.empty());
+    }
+
+    /// Writes a cluster's state, and aligns its spec with the running cluster.
+    public Recovered apply(Candidate candidate, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var name = candidate.spec().name();
+        var directory = app.stateDirectory();
+        var state = directory.newCluster(name);
+        var warnings = new ArrayList<String>();
+        try (var _ = directory.lock()) {
+            requireUnused(state);
+            state.store().write(state.key(INCOMPLETE), new byte[0], StateStore.Durability.SYNC);
+            trustHosts(candidate, state, warnings);
+            if (directory.cluster(name).isEmpty()) {
+                candidate.escrow().signed().archive().install(state, () -> {
+                    state.write(candidate.spec());
+                    candidate.escrow().recordIn(state, candidate.spec(), false);
+                });
+                var current = candidate.spec().equals(candidate.escrowed());
+                candidate.escrow().recordIn(state, candidate.spec(), current);
+            }
+        }
+        warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
+ var status = Optional.<ClusterStatus>empty();
+ try (var _ = progress.task("Checking cluster " + name)) {
+ status = Optional.of(align(candidate, warnings, progress));
+ } catch (OperatorException failed) {
+ warnings.add("cannot show the status: " + failed.problem());
+ }
+ state.store().delete(state.key(INCOMPLETE));
+ return result(candidate, directory.spec(state), warnings, status);
+ }
+
+ private ClusterStatus align(Candidate candidate, List<String> warnings, ProgressListener progress) throws IOException, InterruptedException {
+ var directory = app.stateDirectory();
+ try (var cluster = app.open(candidate.spec().name());
+ var store = ClusterStore.open(directory, cluster)) {
+ var signed = candidate.escrow().signed();
+ if (store.repository().escrow().newest(signed.signer(), cluster.record().createdAt()) > signed.sequence()) {
+ warnings.add("escrow.age was replaced with an older copy; look for a newer version in the store");
+ }
+ Jobs.scanNow(directory, cluster, app.clock());
+ var service = new StatusService(app);
+ var seen = service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
+ var differences = new EscrowDifferences(cluster, seen);
+ warnings.addAll(differences.warnings(candidate.later()));
+ var aligned = differences.alignedSpec();
+ if (!aligned.equals(seen.spec())) {
+ cluster.write(aligned);
+ } else if (!seen.has(Condition.Type.ESCROW_OUTDATED)) {
+ return seen;
+ }
+ new EscrowService(directory, app.clock()).updateAll(progress);
+ return service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
+ }
+ }
+
+    private static Recovered result(
+            Candidate from, ClusterSpec spec, List<String> warnings, Optional<ClusterStatus> status) {
+        var changes = SpecDiff.between(from.escrowed(), spec);
+        return new Recovered(
+                spec.name(), from.escrow().signed().writtenAt(), changes, warnings, status);
+    }
+
+    /// Records the escrowed keys of the hosts for which this machine has no key.
+    private static void trustHosts(
+            Candidate candidate, StoredClusterState state, List<String> warnings)
+            throws IOException, InterruptedException {
+        var store = state.store();
+        for (var each : Escrow.connections(state, candidate.spec()).entrySet()) {
+            var lines = candidate.escrow().signed().archive().text(each.getKey());
+            var file = each.getValue().knownHosts();
+            if (lines.isEmpty() || !HostKey.recorded(each.getValue()).isEmpty()) {
+                continue;
+            }
+            try {
+                store.changeFiles(StateDirectory.KNOWN_HOSTS, () -> HostKey.append(file, lines));
+            } catch (IOException failed) {
+                warnings.add(
+                        "cannot record a host key in %s: %s"
+                                .formatted(file, Errors.toOperatorException(failed).problem()));
+            }
+        }
+    }
+}

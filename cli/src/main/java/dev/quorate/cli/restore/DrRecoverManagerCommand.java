@@ -1,0 +1,116 @@
+package dev.quorate.cli.restore;
+
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.recovery.ManagerRecovery;
+import dev.quorate.cli.cluster.ClusterStatusCommand;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.codec.SpecDiff;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Implements `quorate dr recover-manager`.
+@Command(
+        name = "recover-manager",
+        description = {
+            "Recover Quorate's state on a new machine from the escrow",
+            "Needs --store, the --identity of an escrow recipient, and the signing key's"
+                    + " fingerprint in --trust. Checks the escrow's signature, writes the spec, the"
+                    + " CAs and the keys, and shows the status. No member is changed, and existing"
+                    + " state is never replaced.",
+            "Exits with 0 even if the cluster is down, and with 3 if one of several trusted"
+                    + " clusters has an unusable escrow."
+        },
+        footer = {
+            "  quorate dr recover-manager --store s3://etcd-backups --identity recovery.txt"
+                    + " --trust SHA256:..."
+        })
+public final class DrRecoverManagerCommand extends BaseCommand {
+    @Option(
+            names = {"-c", "--cluster"},
+            paramLabel = "NAME",
+            description = "Cluster name (default: every cluster whose signer matches a --trust).")
+    private @Nullable String name;
+
+    @Option(names = "--dry-run", description = "Check the escrows without changing anything.")
+    private boolean dryRun;
+
+    @Mixin private StoreOptions store;
+    @Mixin private IdentityOption identity;
+    @Mixin private TrustOption trust;
+    @Mixin private OutputOptions output;
+
+    private record Result(
+            boolean dryRun,
+            List<ManagerRecovery.Recovered> clusters,
+            List<ManagerRecovery.Skipped> skipped) {}
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var address = store.address(spec.commandLine());
+        if (address.isEmpty() || identity.files().isEmpty() || trust.fingerprints().isEmpty()) {
+            throw usageError("--store, --identity and --trust are required");
+        }
+        var terminal = terminal();
+        var service =
+                new ManagerRecovery(
+                        app(), address.get(), identity.identities(), trust.fingerprints());
+        var plan = service.plan(name);
+        for (var skipped : plan.skipped()) {
+            terminal.note("Skipped cluster \"%s\": %s".formatted(skipped.name(), skipped.problem()));
+            terminal.next(skipped.remedy());
+        }
+        var recovered = new ArrayList<ManagerRecovery.Recovered>();
+        for (var candidate : plan.clusters()) {
+            recovered.add(dryRun ? service.dryRun(candidate) : service.apply(candidate, terminal));
+        }
+        terminal.print(
+                new Result(dryRun, recovered, plan.skipped()),
+                output.format,
+                _ -> recovered.forEach(this::print));
+        var failed = plan.skipped().stream().anyMatch(ManagerRecovery.Skipped::failed);
+        return failed ? ExitCode.WARNINGS : ExitCode.DONE;
+    }
+
+    /// The service updates the escrow itself, before it reads the status.
+ @Override
+ protected boolean changesState() {
+ return false;
+ }
+
+ private void print(ManagerRecovery.Recovered cluster) {
+        var terminal = terminal();
+        terminal.data(
+                "%s cluster \"%s\" from the escrow of %s"
+                        .formatted(
+                                dryRun ? "Would recover" : "Recovered",
+                                cluster.name(),
+                                Text.time(cluster.escrowWrittenAt())));
+        if (!cluster.changes().isEmpty()) {
+            terminal.data("The spec differs from the escrow, to match the cluster and its store:");
+        }
+        for (var change : cluster.changes()) {
+            terminal.data(
+                    "  " + new SpecDiff.Change(change.field(), change.before(), change.after(), false));
+        }
+        cluster.warnings().forEach(warning -> terminal.note("warning: " + Text.printable(warning)));
+        cluster.status()
+                .ifPresent(status -> {
+                    terminal.data("");
+                    ClusterStatusCommand.print(terminal, environment(), status, output.format, AppContext.PROBE_TIMEOUT);
+                });
+    }
+}
