@@ -35,7 +35,9 @@ final class GameDay implements AutoCloseable {
     private static final String ESCROW_KEY =
             "AGE-SECRET-KEY-15RQHCLQ9TE9UAJNAVPVM4D0JNEWPQXQZQS3Z2TLDNKR8SXA3EWLQ6WHRKS";
 
-    private final Scenario scenario;
+    private static final String NEWER = "3.7.3";
+
+ private final Scenario scenario;
     private final Site site;
     private final Manager manager;
     private final ManagedCluster cluster;
@@ -49,7 +51,10 @@ final class GameDay implements AutoCloseable {
     /// The recovery must not end with fewer voters.
     private int voters = 3;
 
-    /// How many more of the operator's commands find the store down.
+    /// The recovery must not undo a finished upgrade.
+ private boolean upgraded;
+
+ /// How many more of the operator's commands find the store down.
     private int storeDownFor;
 
     /// Creates the cluster, and takes its first backup.
@@ -171,7 +176,7 @@ final class GameDay implements AutoCloseable {
                 voters = forKill ? 3 : size;
                 yield "cluster scale %d -c prod --wait".formatted(size);
             }
-            case UPGRADE -> "cluster upgrade 3.7.3 -c prod --wait";
+            case UPGRADE -> { upgraded = !forKill; yield "cluster upgrade %s -c prod --wait".formatted(NEWER); }
             case ROTATE_CA -> {
                 var start = "certs rotate-ca start -c prod --wait";
                 if (forKill && random.nextBoolean()) {
@@ -330,7 +335,9 @@ final class GameDay implements AutoCloseable {
             repairStore();
         }
         application.verify();
-        int now = cluster.status().path("quorum").path("voters").asInt();
+        var status = cluster.status();
+ if (upgraded) { assertThat(ManagedCluster.each(status, "version")).as("versions after the recovery").containsOnly(NEWER); }
+ int now = status.path("quorum").path("voters").asInt();
         assertThat(now).as("voters after the recovery").isGreaterThanOrEqualTo(voters);
         voters = now;
     }

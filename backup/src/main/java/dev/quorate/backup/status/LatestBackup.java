@@ -163,7 +163,7 @@ public record LatestBackup(
                     "%s is missing, although backup %s was stored there: the disk is not mounted, or all backups were deleted"
                             .formatted(folder, lost.get().id()),
                     "Nothing was stored.",
-                    "findmnt -T %s  # check the mount, and mount the disk if needed\nmkdir -m 700 -p %s  # only to start over with an empty repository"
+                    "findmnt -T %s  # check the mount, mount the disk, then run the command again\nmkdir -m 700 -p %s  # only to start over with an empty repository"
                             .formatted(root, folder));
         }
     }
