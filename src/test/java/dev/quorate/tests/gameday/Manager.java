@@ -80,7 +80,9 @@ final class Manager {
         if (running.awaitCondition(
                 () -> {
                     var now = journal();
-                    return now.size() >= before.size() + lines || closed(now) > closed(before);
+                    int written = now.size() - before.size();
+ // The first line may close an interrupted operation.
+ return written >= lines || (written > 1 && count(now, "CLOSED") == count(now, "OPENED"));
                 })) {
             running.kill();
             log("killed after %d journal lines".formatted(journal().size() - before.size()));
@@ -88,8 +90,8 @@ final class Manager {
         return logged(running.await());
     }
 
-    private static long closed(List<String> journal) {
-        return journal.stream().filter(line -> line.contains("\"type\":\"CLOSED\"")).count();
+    private static long count(List<String> journal, String type) {
+        return journal.stream().filter(line -> line.contains("\"type\":\"%s\"".formatted(type))).count();
     }
 
     private List<String> journal() throws IOException {
