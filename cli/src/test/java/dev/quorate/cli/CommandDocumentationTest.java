@@ -113,7 +113,8 @@ class CommandDocumentationTest {
                                         .toArray(String[]::new));
 
         var required = result.err().contains("Missing required option: -c");
-        assertThat(result.exit()).as("%s: %s", example, result.err()).isEqualTo(required ? 2 : 5);
+        var needsStore = result.err().contains("--store, --identity and --trust are required");
+ assertThat(result.exit()).as("%s: %s", example, result.err()).isEqualTo(required || needsStore ? 2 : 5);
 
         assertThat(page.synopsis()).contains("-c NAME");
         assertThat(page.synopsis().contains("-c NAME]"))

@@ -2,6 +2,7 @@ package dev.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.json.JsonFormat;
 
 import org.assertj.core.api.InstanceOfAssertFactories;
@@ -92,7 +93,7 @@ class UsageErrorTest {
             })
     void verbosePrintsStackTrace(String line) {
         assertThat(shell.run(line.split(" ")).err())
-                .contains("next:  quorate cluster list", "\tat dev.quorate.");
+                .contains("next:  quorate dr recover-manager", "\tat dev.quorate.");
         assertThat(shell.run("cluster", "status", "-c", "nope").err()).doesNotContain("\tat ");
     }
 
@@ -149,7 +150,7 @@ class UsageErrorTest {
                 .contains(
                         "cluster \"nope\" not found",
                         "Nothing was changed.",
-                        "quorate cluster list");
+                        ClusterRegistry.RECOVER_MANAGER);
     }
 
     @ParameterizedTest
@@ -191,7 +192,7 @@ class UsageErrorTest {
                 .containsEntry("kind", "Error")
                 .containsEntry("code", "NO_SUCH_CLUSTER")
                 .containsEntry("exit", 5)
-                .containsEntry("remedy", "quorate cluster list")
+                .containsEntry("remedy", ClusterRegistry.RECOVER_MANAGER)
                 .containsKeys("message", "details");
     }
 

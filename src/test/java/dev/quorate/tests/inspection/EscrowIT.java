@@ -1,5 +1,11 @@
 package dev.quorate.tests.inspection;
 
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.backup.repository.Escrow;
+import java.util.Locale;
+import dev.quorate.tests.fixture.S3Server;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -65,13 +71,13 @@ client.etcdctl(endpoint, "put", "key", "value");
 
         var recovered = recover(trust).expect(0);
 
-        System.out.println(recovered);
+        
         assertThat(recovered.out()).contains("Recovered cluster \"dev\"");
         assertThat(recovered.err()).contains("quorate dr recover-quorum -c dev").doesNotContain("warning");
         keys.shell("diff -r '%s' '%s/clusters/dev/pki'".formatted(pki, next.home()));
         run(next, "dr recover-quorum -c dev --confirm dev --identity " + keys.identity()).expect(0);
         assertThat(run(next, "backup now -c dev").expect(0).err()).doesNotContain("warning");
-        assertThat(run(next, "backup log -c dev --key key --identity " + keys.identity()).exitCode()).isZero();
+        assertThat(client.etcdctl(endpoint, "get", "key")).contains("value");
         assertThat(status(next, "dev")).contains("HEALTHY").doesNotContain("Escrow");
     }
 
@@ -111,7 +117,8 @@ client.etcdctl(endpoint, "put", "key", "value");
     void warnsWhileStoreIsDownAndDaemonCatchesUp() throws Exception {
         create();
         var trust = fingerprint("dev");
-        var away = Files.move(store, root.resolve("away"));
+        var beforeRotation = Files.readAllBytes(store.resolve("dev/escrow.age"));
+ var away = Files.move(store, root.resolve("away"));
 
         assertThat(run(old, "certs rotate-ca start -c dev --yes").expect(0).err())
                 .contains("warning: the escrow of cluster \"dev\" is outdated");
@@ -119,12 +126,62 @@ client.etcdctl(endpoint, "put", "key", "value");
         assertThat(status(old, "dev")).contains("EscrowOutdated", "quorate backup now -c dev");
 
         var daemon = quorate.start("daemon", "run", "--listen", "off");
-        await().atMost(DEADLINE).until(() -> !status(old, "dev").contains("EscrowOutdated"));
+        assertThat(daemon.awaitCondition(() -> !outdated())).isTrue();
+ assertThat(status(old, "dev")).doesNotContain("Escrow");
         daemon.kill();
         run(old, "certs rotate-ca finish -c dev --confirm dev").expect(0);
         recover(trust).expect(0);
         keys.shell("diff -r '%s/clusters/dev/pki' '%s/clusters/dev/pki'".formatted(old.home(), next.home()));
-    }
+
+ DurableFiles.deleteTree(next.home());
+ Files.delete(store.resolve("dev/escrow.age"));
+ Files.write(store.resolve("dev/escrow.age"), beforeRotation);
+ assertThat(recover(trust).expect(0).err()).contains("other CAs than the escrow has");
+ }
+
+ @Tag("full")
+ @Test
+ void archiveContinuesAfterRecovery() throws Exception {
+ create();
+ var trust = fingerprint("dev");
+ archive("before");
+ loseManager();
+ next = old;
+
+ recover(trust).expect(0);
+ archive("after");
+
+ run(next, "backup verify --all -c dev --identity " + keys.identity()).expect(0);
+ assertThat(run(next, "backup window -c dev").expect(0).out()).doesNotContainIgnoringCase("gap");
+ }
+
+ /// Runs the daemon until it has archived a new key, and escrowed the archive's chain key.
+ private void archive(String key) throws Exception {
+ var client = quorate.cluster("dev", "3.6.16");
+ var daemon = quorate.start("daemon", "run", "--listen", "off");
+ var log = "backup log -c dev --key %s --identity %s".formatted(key, keys.identity());
+ assertThat(daemon.awaitCondition(() -> !StateDirectory.open(old.home()).daemons().isEmpty())).isTrue();
+ await().atMost(DEADLINE).pollInterval(Duration.ofSeconds(1)).until(() -> {
+ client.etcdctl(client.endpoints().getFirst(), "put", key, "value");
+ return run(old, log).out().toLowerCase(Locale.ROOT).contains("put") && !outdated();
+ });
+ daemon.kill();
+ }
+
+ @Tag("full")
+ @Test
+ void commandSucceedsIfStoreNeverResponds() throws Exception {
+ try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+ System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
+ System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
+ var bucket = "    store: s3://bucket\n    s3: {endpoint: 'http://127.0.0.1:%d', region: us-east-1, pathStyle: true}".formatted(silent.getLocalPort());
+
+ var created = run(old, "cluster create -f " + keys.writeSpec(root, 1, bucket));
+
+ assertThat(created.expect(0).err()).contains("outdated: the backup store did not respond in time");
+ assertThat(status(old, "dev")).contains("EscrowOutdated", "did not respond in time");
+ }
+ }
 
     @Tag("full")
     @Test
@@ -145,7 +202,7 @@ client.etcdctl(endpoint, "put", "key", "value");
 
         var recovered = recover(fingerprint("dev")).expect(0);
 
-        System.out.println(recovered);
+        
         assertThat(recovered.out())
                 .contains("members: 1 -> 3", "-> 99", "-> file://" + store, "HEALTHY");
         assertThat(recovered.err()).contains("replaced with an older copy");
@@ -169,7 +226,7 @@ client.etcdctl(endpoint, "put", "key", "value");
 
             var recovered = recover(trust).expect(0);
 
-            System.out.println(recovered);
+            
             assertThat(recovered.out()).contains("Recovered cluster \"a\"", "Recovered cluster \"b\"");
             assertThat(recovered.err())
                     .contains("Skipped cluster \"untrusted\"", "quorate cluster adopt plain");
@@ -201,7 +258,7 @@ client.etcdctl(endpoint, "put", "key", "value");
 
         var recovered = recover(trust).expect(0);
 
-        System.out.println(recovered);
+        
         assertThat(recovered.out()).contains("HEALTHY", "3/3 healthy");
         // The hosts have seen higher lock epochs than the new state has.
         run(next, "member restart prod-1 -c prod --yes").expect(0);
@@ -210,22 +267,24 @@ client.etcdctl(endpoint, "put", "key", "value");
         DurableFiles.deleteTree(next.home());
         DurableFiles.deleteTree(knownHosts.getParent());
         fleet.reset();
-        try {
-            fleet.host(1).succeed("mkdir /root/keys; mv /etc/ssh/ssh_host_* /root/keys; ssh-keygen -A; systemctl restart ssh");
-            var lost = recover(trust).expect(0);
-            System.out.println(lost);
+        fleet.host(1).wipe();
+ var lost = recover(trust).expect(0);
             assertThat(lost.toString()).contains("has changed");
             run(next, "host trust -c prod --yes").expectRefusal(15, "--replace h1");
             run(next, "host trust -c prod --yes --replace h1").expect(0);
             assertThat(status(next, "prod")).contains("dr recover-quorum").doesNotContain("Escrow");
             run(next, "dr recover-quorum -c prod --confirm prod").expect(0);
             assertThat(status(next, "prod")).contains("HEALTHY").doesNotContain("Escrow");
-        } finally {
-            fleet.host(1).succeed("mv /root/keys/* /etc/ssh; rmdir /root/keys; systemctl restart ssh");
-        }
+        
     }
 
-    private void create() throws Exception {
+    private boolean outdated() throws Exception {
+ var state = StateDirectory.open(old.home());
+ var cluster = state.clusterDirectory("dev");
+ return Escrow.outdated(cluster, state.spec(cluster));
+ }
+
+ private void create() throws Exception {
         run(old, "cluster create -f " + keys.writeSpec(root, 1, "    store: file://" + store)).expect(0);
     }
 

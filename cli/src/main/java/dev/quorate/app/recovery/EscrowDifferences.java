@@ -51,7 +51,7 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
                             .ifPresent(pair -> files.addAll(List.of(pair.certFile(), pair.keyFile())));
                     external.login().ifPresent(login -> files.add(login.passwordFile()));
                 });
-        return files.stream().filter(file -> !Files.exists(file)).map("%s is missing on this machine; copy it here, or change the path with `cluster apply -f`"::formatted).toList();
+        return files.stream().filter(file -> !Files.exists(file)).map(file -> file + " is missing on this machine; copy it here, or change the path with `cluster apply -f`").toList();
  }
 
  /// Returns the differences that only the operator can resolve.

@@ -137,7 +137,7 @@ public record ManagerRecovery(
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.ESCROW_MISSING,
-                    "cluster \"%s\" has no escrow in %s".formatted(name, address),
+                    "there is no escrow of cluster \"%s\" in %s".formatted(name, address),
                     "Nothing was changed.",
                     ("quorate cluster adopt %1$s --discover%2$s --trust FINGERPRINT  # if it was adopted: continues its backups\n"
                                     + "quorate restore run -c %1$s --latest --as NEW_NAME -f SPEC%2$s --trust FINGERPRINT --identity FILE  # if it was managed")
@@ -148,9 +148,7 @@ public record ManagerRecovery(
         var reader = new SpecReader(directory.store());
         var escrowed =
                 reader.readStored("escrow.age", signed.archive().text(EscrowArchive.SPEC)).orThrow();
-        var later =
-                repository.spec(signed.signer()).isEmpty()
-                        ? Optional.<ClusterManifest>empty()
+        var later = repository.untrustedClusterManifest(signed.signer()).isPresent() ? Optional.<ClusterManifest>empty()
                         : repository
                                 .clusterManifest()
                                 .filter(found -> found.signatureStatus().isSignedBy(signed.signer()))

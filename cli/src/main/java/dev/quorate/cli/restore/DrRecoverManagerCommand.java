@@ -112,5 +112,6 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                     terminal.data("");
                     ClusterStatusCommand.print(terminal, environment(), status, output.format, AppContext.PROBE_TIMEOUT);
                 });
+ terminal.data("");
     }
 }

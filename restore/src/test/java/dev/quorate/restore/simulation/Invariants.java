@@ -23,7 +23,7 @@ import java.util.Set;
 /// histories, not the manager's view of them.
 final class Invariants {
     /// The mutable objects, which may be overwritten.
-    private static final Set<String> MUTABLE = Set.of("cluster.json", "hold.json", "escrow.age");
+    private static final Set<String> MUTABLE = Set.of("cluster.json", "hold.json", "escrow.age", "escrow.json");
 
     private final World world;
     private final Set<Long> clusterIds = new HashSet<>();
