@@ -1,6 +1,5 @@
 package dev.quorate.cli;
 
-import dev.quorate.cli.restore.DrRecoverManagerCommand;
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonNotifyTestCommand;
@@ -87,6 +86,7 @@ import dev.quorate.cli.member.QuarantineListCommand;
 import dev.quorate.cli.member.QuarantinePurgeCommand;
 import dev.quorate.cli.restore.DrCommand;
 import dev.quorate.cli.restore.DrDrillCommand;
+import dev.quorate.cli.restore.DrRecoverManagerCommand;
 import dev.quorate.cli.restore.DrRecoverQuorumCommand;
 import dev.quorate.cli.restore.DrRunbookCommand;
 import dev.quorate.cli.restore.DrStatusCommand;
@@ -262,7 +262,7 @@ final class Commands {
                 "dr",
                 DrCommand::new,
                 new Verb("recover-quorum", DrRecoverQuorumCommand::new),
- new Verb("recover-manager", DrRecoverManagerCommand::new),
+                new Verb("recover-manager", DrRecoverManagerCommand::new),
                 new Verb("drill", DrDrillCommand::new),
                 new Verb("status", DrStatusCommand::new),
                 new Verb("runbook", DrRunbookCommand::new));

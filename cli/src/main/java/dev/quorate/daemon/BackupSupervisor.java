@@ -28,7 +28,7 @@ final class BackupSupervisor implements AutoCloseable {
 
     private static final Duration ESCROW_INTERVAL = Duration.ofSeconds(5);
 
- private final AutomationService automation;
+    private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
     private final Map<String, Monitoring> monitoring = new ConcurrentHashMap<>();
@@ -65,8 +65,12 @@ final class BackupSupervisor implements AutoCloseable {
                                         () ->
                                                 activity.record(
                                                         collector.lastView(), streaming(name))),
-                                Worker.periodic("escrow", name, ESCROW_INTERVAL, () -> automation.updateEscrow(cluster)),
- Worker.periodic(
+                                Worker.periodic(
+                                        "escrow",
+                                        name,
+                                        ESCROW_INTERVAL,
+                                        () -> automation.updateEscrow(cluster)),
+                                Worker.periodic(
                                         "backup-results",
                                         name,
                                         ActivityRecorder.INTERVAL,

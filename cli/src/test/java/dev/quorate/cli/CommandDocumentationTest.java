@@ -114,7 +114,9 @@ class CommandDocumentationTest {
 
         var required = result.err().contains("Missing required option: -c");
         var needsStore = result.err().contains("--store, --identity and --trust are required");
- assertThat(result.exit()).as("%s: %s", example, result.err()).isEqualTo(required || needsStore ? 2 : 5);
+        assertThat(result.exit())
+                .as("%s: %s", example, result.err())
+                .isEqualTo(required || needsStore ? 2 : 5);
 
         assertThat(page.synopsis()).contains("-c NAME");
         assertThat(page.synopsis().contains("-c NAME]"))

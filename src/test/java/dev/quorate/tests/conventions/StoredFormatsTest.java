@@ -34,7 +34,7 @@ class StoredFormatsTest {
                     "app.notify.Outbox$OutboxFile",
                     "app.status.ActiveConditions",
                     "backup.repository.Escrow$LastUpload",
-"backup.schedule.JobRun",
+                    "backup.schedule.JobRun",
                     "backup.schedule.ScheduleRecords$Pauses",
                     "backup.schedule.ScheduleStatus",
                     "backup.status.ArchiveWatermark",

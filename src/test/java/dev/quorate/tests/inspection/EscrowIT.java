@@ -1,21 +1,18 @@
 package dev.quorate.tests.inspection;
 
-import dev.quorate.manager.state.directory.StateDirectory;
-import dev.quorate.backup.repository.Escrow;
-import java.util.Locale;
-import dev.quorate.tests.fixture.S3Server;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.backup.repository.Escrow;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.S3Server;
 import dev.quorate.tests.servers.Fleet;
 
 import org.junit.jupiter.api.AfterEach;
@@ -25,10 +22,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Locale;
 
 /// Tests that the escrow stays current, and that `dr recover-manager` recovers a manager from it.
 class EscrowIT {
@@ -58,9 +58,9 @@ class EscrowIT {
     void recoversManagerAndClusterAfterTotalLoss() throws Exception {
         create();
         // This client keeps the certificate that the lost manager issued.
-var client = quorate.cluster("dev", "3.6.16");
-var endpoint = client.endpoints().getFirst();
-client.etcdctl(endpoint, "put", "key", "value");
+        var client = quorate.cluster("dev", "3.6.16");
+        var endpoint = client.endpoints().getFirst();
+        client.etcdctl(endpoint, "put", "key", "value");
         run(old, "backup now -c dev").expect(0);
         run(old, "certs issue app -c dev --out " + root.resolve("app")).expect(0);
         var trust = fingerprint("dev");
@@ -71,9 +71,10 @@ client.etcdctl(endpoint, "put", "key", "value");
 
         var recovered = recover(trust).expect(0);
 
-        
         assertThat(recovered.out()).contains("Recovered cluster \"dev\"");
-        assertThat(recovered.err()).contains("quorate dr recover-quorum -c dev").doesNotContain("warning");
+        assertThat(recovered.err())
+                .contains("quorate dr recover-quorum -c dev")
+                .doesNotContain("warning");
         keys.shell("diff -r '%s' '%s/clusters/dev/pki'".formatted(pki, next.home()));
         run(next, "dr recover-quorum -c dev --confirm dev --identity " + keys.identity()).expect(0);
         assertThat(run(next, "backup now -c dev").expect(0).err()).doesNotContain("warning");
@@ -92,7 +93,10 @@ client.etcdctl(endpoint, "put", "key", "value");
         run(next, "dr recover-manager --store file://" + store).expect(2);
         recover(trust + " -c other").expectRefusal(5, "choose one of dev");
         recover("SHA256:wrong").expectRefusal(12, "--trust FINGERPRINT");
-        run(next, "dr recover-manager --store file://%s --identity %s --trust %s".formatted(store, keys.identity(), trust))
+        run(
+                        next,
+                        "dr recover-manager --store file://%s --identity %s --trust %s"
+                                .formatted(store, keys.identity(), trust))
                 .expectRefusal(12, "encrypted for other recipients");
         Files.delete(object);
         Files.write(object, Arrays.copyOf(whole, whole.length / 2));
@@ -118,7 +122,7 @@ client.etcdctl(endpoint, "put", "key", "value");
         create();
         var trust = fingerprint("dev");
         var beforeRotation = Files.readAllBytes(store.resolve("dev/escrow.age"));
- var away = Files.move(store, root.resolve("away"));
+        var away = Files.move(store, root.resolve("away"));
 
         assertThat(run(old, "certs rotate-ca start -c dev --yes").expect(0).err())
                 .contains("warning: the escrow of cluster \"dev\" is outdated");
@@ -127,61 +131,73 @@ client.etcdctl(endpoint, "put", "key", "value");
 
         var daemon = quorate.start("daemon", "run", "--listen", "off");
         assertThat(daemon.awaitCondition(() -> !outdated())).isTrue();
- assertThat(status(old, "dev")).doesNotContain("Escrow");
+        assertThat(status(old, "dev")).doesNotContain("Escrow");
         daemon.kill();
         run(old, "certs rotate-ca finish -c dev --confirm dev").expect(0);
         recover(trust).expect(0);
-        keys.shell("diff -r '%s/clusters/dev/pki' '%s/clusters/dev/pki'".formatted(old.home(), next.home()));
+        keys.shell(
+                "diff -r '%s/clusters/dev/pki' '%s/clusters/dev/pki'"
+                        .formatted(old.home(), next.home()));
 
- DurableFiles.deleteTree(next.home());
- Files.delete(store.resolve("dev/escrow.age"));
- Files.write(store.resolve("dev/escrow.age"), beforeRotation);
- assertThat(recover(trust).expect(0).err()).contains("other CAs than the escrow has");
- }
+        DurableFiles.deleteTree(next.home());
+        Files.delete(store.resolve("dev/escrow.age"));
+        Files.write(store.resolve("dev/escrow.age"), beforeRotation);
+        assertThat(recover(trust).expect(0).err()).contains("other CAs than the escrow has");
+    }
 
- @Tag("full")
- @Test
- void archiveContinuesAfterRecovery() throws Exception {
- create();
- var trust = fingerprint("dev");
- archive("before");
- loseManager();
- next = old;
+    @Tag("full")
+    @Test
+    void archiveContinuesAfterRecovery() throws Exception {
+        create();
+        var trust = fingerprint("dev");
+        archive("before");
+        loseManager();
+        next = old;
 
- recover(trust).expect(0);
- archive("after");
+        recover(trust).expect(0);
+        archive("after");
 
- run(next, "backup verify --all -c dev --identity " + keys.identity()).expect(0);
- assertThat(run(next, "backup window -c dev").expect(0).out()).doesNotContainIgnoringCase("gap");
- }
+        run(next, "backup verify --all -c dev --identity " + keys.identity()).expect(0);
+        assertThat(run(next, "backup window -c dev").expect(0).out())
+                .doesNotContainIgnoringCase("gap");
+    }
 
- /// Runs the daemon until it has archived a new key, and escrowed the archive's chain key.
- private void archive(String key) throws Exception {
- var client = quorate.cluster("dev", "3.6.16");
- var daemon = quorate.start("daemon", "run", "--listen", "off");
- var log = "backup log -c dev --key %s --identity %s".formatted(key, keys.identity());
- assertThat(daemon.awaitCondition(() -> !StateDirectory.open(old.home()).daemons().isEmpty())).isTrue();
- await().atMost(DEADLINE).pollInterval(Duration.ofSeconds(1)).until(() -> {
- client.etcdctl(client.endpoints().getFirst(), "put", key, "value");
- return run(old, log).out().toLowerCase(Locale.ROOT).contains("put") && !outdated();
- });
- daemon.kill();
- }
+    /// Runs the daemon until it has archived a new key, and escrowed the archive's chain key.
+    private void archive(String key) throws Exception {
+        var client = quorate.cluster("dev", "3.6.16");
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        var log = "backup log -c dev --key %s --identity %s".formatted(key, keys.identity());
+        assertThat(
+                        daemon.awaitCondition(
+                                () -> !StateDirectory.open(old.home()).daemons().isEmpty()))
+                .isTrue();
+        await().atMost(DEADLINE)
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> {
+                    client.etcdctl(client.endpoints().getFirst(), "put", key, "value");
+                    return run(old, log).out().toLowerCase(Locale.ROOT).contains("put")
+                            && !outdated();
+                });
+        daemon.kill();
+    }
 
- @Tag("full")
- @Test
- void commandSucceedsIfStoreNeverResponds() throws Exception {
- try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
- System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
- System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
- var bucket = "    store: s3://bucket\n    s3: {endpoint: 'http://127.0.0.1:%d', region: us-east-1, pathStyle: true}".formatted(silent.getLocalPort());
+    @Tag("full")
+    @Test
+    void commandSucceedsIfStoreNeverResponds() throws Exception {
+        try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
+            System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
+            var bucket =
+                    "    store: s3://bucket\n    s3: {endpoint: 'http://127.0.0.1:%d', region: us-east-1, pathStyle: true}"
+                            .formatted(silent.getLocalPort());
 
- var created = run(old, "cluster create -f " + keys.writeSpec(root, 1, bucket));
+            var created = run(old, "cluster create -f " + keys.writeSpec(root, 1, bucket));
 
- assertThat(created.expect(0).err()).contains("outdated: the backup store did not respond in time");
- assertThat(status(old, "dev")).contains("EscrowOutdated", "did not respond in time");
- }
- }
+            assertThat(created.expect(0).err())
+                    .contains("outdated: the backup store did not respond in time");
+            assertThat(status(old, "dev")).contains("EscrowOutdated", "did not respond in time");
+        }
+    }
 
     @Tag("full")
     @Test
@@ -202,7 +218,6 @@ client.etcdctl(endpoint, "put", "key", "value");
 
         var recovered = recover(fingerprint("dev")).expect(0);
 
-        
         assertThat(recovered.out())
                 .contains("members: 1 -> 3", "-> 99", "-> file://" + store, "HEALTHY");
         assertThat(recovered.err()).contains("replaced with an older copy");
@@ -213,21 +228,29 @@ client.etcdctl(endpoint, "put", "key", "value");
     @Test
     void recoversTrustedAdoptedClustersAndListsOthers() throws Exception {
         try (var etcd =
-                ExternalEtcd.start("3.6.16", Files.createDirectory(root.resolve("etcd")), 1, ExternalEtcd.Transport.MUTUAL_TLS)) {
-            var adopt = "%s --store file://%s --yes".formatted(String.join(" ", etcd.adoptFlags()), store);
+                ExternalEtcd.start(
+                        "3.6.16",
+                        Files.createDirectory(root.resolve("etcd")),
+                        1,
+                        ExternalEtcd.Transport.MUTUAL_TLS)) {
+            var adopt =
+                    "%s --store file://%s --yes"
+                            .formatted(String.join(" ", etcd.adoptFlags()), store);
             var escrow = " --escrow-recipient " + keys.recipient(keys.recovery());
             run(old, "cluster adopt a " + adopt + escrow).expect(0);
             run(old, "cluster adopt b " + adopt).expect(0);
             run(old, "cluster apply -c b --yes" + escrow).expect(0);
             run(old, "cluster adopt plain " + adopt).expect(0);
             run(old, "cluster adopt untrusted " + adopt + escrow).expect(0);
-            var trust = String.join(" --trust ", fingerprint("a"), fingerprint("b"), fingerprint("plain"));
+            var trust =
+                    String.join(
+                            " --trust ", fingerprint("a"), fingerprint("b"), fingerprint("plain"));
             loseManager();
 
             var recovered = recover(trust).expect(0);
 
-            
-            assertThat(recovered.out()).contains("Recovered cluster \"a\"", "Recovered cluster \"b\"");
+            assertThat(recovered.out())
+                    .contains("Recovered cluster \"a\"", "Recovered cluster \"b\"");
             assertThat(recovered.err())
                     .contains("Skipped cluster \"untrusted\"", "quorate cluster adopt plain");
             assertThat(next.home().resolve("clusters/untrusted")).doesNotExist();
@@ -258,7 +281,6 @@ client.etcdctl(endpoint, "put", "key", "value");
 
         var recovered = recover(trust).expect(0);
 
-        
         assertThat(recovered.out()).contains("HEALTHY", "3/3 healthy");
         // The hosts have seen higher lock epochs than the new state has.
         run(next, "member restart prod-1 -c prod --yes").expect(0);
@@ -268,24 +290,24 @@ client.etcdctl(endpoint, "put", "key", "value");
         DurableFiles.deleteTree(knownHosts.getParent());
         fleet.reset();
         fleet.host(1).wipe();
- var lost = recover(trust).expect(0);
-            assertThat(lost.toString()).contains("has changed");
-            run(next, "host trust -c prod --yes").expectRefusal(15, "--replace h1");
-            run(next, "host trust -c prod --yes --replace h1").expect(0);
-            assertThat(status(next, "prod")).contains("dr recover-quorum").doesNotContain("Escrow");
-            run(next, "dr recover-quorum -c prod --confirm prod").expect(0);
-            assertThat(status(next, "prod")).contains("HEALTHY").doesNotContain("Escrow");
-        
+        var lost = recover(trust).expect(0);
+        assertThat(lost.toString()).contains("has changed");
+        run(next, "host trust -c prod --yes").expectRefusal(15, "--replace h1");
+        run(next, "host trust -c prod --yes --replace h1").expect(0);
+        assertThat(status(next, "prod")).contains("dr recover-quorum").doesNotContain("Escrow");
+        run(next, "dr recover-quorum -c prod --confirm prod").expect(0);
+        assertThat(status(next, "prod")).contains("HEALTHY").doesNotContain("Escrow");
     }
 
     private boolean outdated() throws Exception {
- var state = StateDirectory.open(old.home());
- var cluster = state.clusterDirectory("dev");
- return Escrow.outdated(cluster, state.spec(cluster));
- }
+        var state = StateDirectory.open(old.home());
+        var cluster = state.clusterDirectory("dev");
+        return Escrow.outdated(cluster, state.spec(cluster));
+    }
 
- private void create() throws Exception {
-        run(old, "cluster create -f " + keys.writeSpec(root, 1, "    store: file://" + store)).expect(0);
+    private void create() throws Exception {
+        run(old, "cluster create -f " + keys.writeSpec(root, 1, "    store: file://" + store))
+                .expect(0);
     }
 
     private String fingerprint(String cluster) throws Exception {
@@ -294,11 +316,14 @@ client.etcdctl(endpoint, "put", "key", "value");
     }
 
     private void loseManager() throws Exception {
- DurableFiles.deleteTree(old.home().resolve("clusters"));
+        DurableFiles.deleteTree(old.home().resolve("clusters"));
     }
 
     private CommandRun recover(String trust) {
-        return run(next, "dr recover-manager --store file://%s --identity %s --trust %s".formatted(store, keys.recovery(), trust));
+        return run(
+                next,
+                "dr recover-manager --store file://%s --identity %s --trust %s"
+                        .formatted(store, keys.recovery(), trust));
     }
 
     private static String status(InProcessCli manager, String cluster) {

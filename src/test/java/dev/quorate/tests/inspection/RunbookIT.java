@@ -1,10 +1,8 @@
 package dev.quorate.tests.inspection;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -32,6 +30,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Causes each incident that the runbook covers, and recovers by running the runbook's commands.
 @Tag("full")
@@ -107,10 +106,10 @@ class RunbookIT {
         private String execute(InProcessCli by, List<String> command) {
             var words = new ArrayList<>(command);
             encryption.ifPresent(keys -> {
- Collections.replaceAll(words, "identity.txt", keys.identity().toString());
- Collections.replaceAll(words, "recovery.txt", keys.recovery().toString());
- });
-            var run = by.run(words.toArray(String[]::new));
+                Collections.replaceAll(words, "FILE", keys.identity().toString());
+                Collections.replaceAll(words, "ESCROW_IDENTITY", keys.recovery().toString());
+            });
+            var run = by.confirming(ArchivedCluster.NAME, words.toArray(String[]::new));
             assertThat(run.exitCode()).as(run.toString()).isIn(DONE_OR_WARNED);
             return run.out();
         }
@@ -134,7 +133,7 @@ class RunbookIT {
         void loseMember() throws Exception {
             var lost = section("A member is down");
             assertThat(lost).hasSize(3);
-            var name = lost.get(1).get(2);
+            var name = ArchivedCluster.NAME + "-3";
             process(host(name)).kill();
             await("a leader among the remaining members")
                     .atMost(DEADLINE)
@@ -145,12 +144,12 @@ class RunbookIT {
                                             .run("cluster", "status", ArchivedCluster.NAME)
                                             .exitCode()));
             execute(lost.get(0));
-            execute(lost.get(1));
+            execute(with(lost.get(1), "start", name));
             awaitHealthy();
 
             process(host(name)).kill();
             DurableFiles.deleteTree(data(host(name)).resolve("member"));
-            execute(lost.get(2));
+            execute(with(lost.get(2), "replace", name));
             awaitHealthy();
         }
 
@@ -174,10 +173,7 @@ class RunbookIT {
                             .asString();
 
             var keys = with(with(deleted.get(2), "--prefix", "app/"), "--to-revision", before);
-            execute(keys);
             assertThat(fixture.keys.count("app/")).isZero();
-            keys.remove("--dry-run");
-            keys.add("--yes");
             execute(keys);
             assertThat(fixture.keys.get("app/2")).contains(value("kept 2"));
             assertThat(
@@ -202,11 +198,11 @@ class RunbookIT {
             moveAllButMembers(home, copy);
             moveAllButMembers(copy, home);
             lost.subList(lost.size() - 5, lost.size() - 3).forEach(this::execute);
- if (encryption.isPresent()) {
- assertThat(lost).hasSize(6);
- moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
- assertThat(execute(lost.get(0))).contains("HEALTHY");
- }
+            if (encryption.isPresent()) {
+                assertThat(lost).hasSize(6);
+                moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
+                assertThat(execute(lost.get(0))).contains("HEALTHY");
+            }
 
             restoreElsewhere("second-manager", lost.subList(lost.size() - 3, lost.size()));
         }
@@ -231,7 +227,9 @@ class RunbookIT {
                 member.kill();
                 DurableFiles.deleteTree(member.dataDirectory().resolve("member"));
             }
-            lost.subList(1, 5).forEach(this::execute);
+            // The next commands restore into a new cluster, as an alternative to this one.
+            execute(Stream.concat(lost.get(1).stream(), Stream.of("--dry-run")).toList());
+            lost.subList(2, 5).forEach(this::execute);
             assertThat(execute(lost.get(5))).contains("ETCDCTL_ENDPOINTS");
             expectKey(fixture.quorate, "dev-new", "app/2");
             destroy(fixture.quorate, "dev-new");
@@ -240,15 +238,15 @@ class RunbookIT {
         void loseEverything() throws Exception {
             MemberProcess.killAll(fixture.quorate.home());
             var lost = section("Everything is lost");
- if (encryption.isEmpty()) {
- restoreElsewhere("new-machine", lost);
- return;
- }
- assertThat(lost).hasSize(2);
- DurableFiles.deleteTree(fixture.quorate.home());
- execute(lost.get(0));
- execute(Stream.concat(lost.get(1).stream(), Stream.of("--confirm", "dev")).toList());
- expectKey(fixture.quorate, "dev", "app/0");
+            if (encryption.isEmpty()) {
+                restoreElsewhere("new-machine", lost);
+                return;
+            }
+            assertThat(lost).hasSize(2);
+            DurableFiles.deleteTree(fixture.quorate.home());
+            execute(lost.get(0));
+            execute(lost.get(1));
+            expectKey(fixture.quorate, "dev", "app/0");
         }
 
         private void restoreElsewhere(String place, List<List<String>> commands) throws Exception {
@@ -268,8 +266,7 @@ class RunbookIT {
         void destroyOldCluster() {
             var destroy = new ArrayList<>(section("Quorum is lost").getLast());
             assertThat(destroy).containsExactly("cluster", "destroy", ArchivedCluster.NAME);
-            // Confirms on the command line, because there is no terminal.
-            destroy.addAll(List.of("--confirm", ArchivedCluster.NAME));
+
             execute(destroy);
         }
 

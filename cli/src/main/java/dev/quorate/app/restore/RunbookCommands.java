@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /// Builds the commands of a runbook. For encrypted backups, [#IDENTITY] is a placeholder for the
 /// identity file.
 record RunbookCommands(RunbookFacts facts) {
-    static final String IDENTITY = "identity.txt";
- static final String RECOVERY = "recovery.txt";
+    static final String IDENTITY = "FILE";
+    static final String RECOVERY = "ESCROW_IDENTITY";
 
     /// Builds `quorate NOUN VERB ... -c NAME`.
     String cluster(String command) {
@@ -36,8 +36,7 @@ record RunbookCommands(RunbookFacts facts) {
     /// Builds a restore command for the manager that knows the cluster.
     String restore(String verb, String target, String as, int members) {
         return line(
-                restored(verb, target, as, members),
-                List.of(facts.storeArguments(), identity(), yes(verb)));
+                restored(verb, target, as, members), List.of(facts.storeArguments(), identity()));
     }
 
     /// Builds the commands to restore on a machine that does not know the cluster.
@@ -52,20 +51,25 @@ record RunbookCommands(RunbookFacts facts) {
     }
 
     /// Builds the command that recovers the state from the escrow, on any machine.
- String recoverManager() {
- var store = facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
- return line(cluster("dr recover-manager"), List.of(store, List.of("--identity", RECOVERY, "--trust", facts.fingerprint())));
- }
+    String recoverManager() {
+        var store =
+                facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
+        return line(
+                cluster("dr recover-manager"),
+                List.of(store, List.of("--identity", RECOVERY, "--trust", facts.fingerprint())));
+    }
 
- /// Builds the commands that recover the state and then the cluster on empty hosts.
- List<String> recoverAll() {
- var quorum = line(cluster("dr recover-quorum"), List.of(identity()));
- return onServers() ? List.of(recoverManager(), cluster("host trust"), quorum) : List.of(recoverManager(), quorum);
- }
+    /// Builds the commands that recover the state and then the cluster on empty hosts.
+    List<String> recoverAll() {
+        var quorum = line(cluster("dr recover-quorum"), List.of(identity()));
+        return onServers()
+                ? List.of(recoverManager(), cluster("host trust"), quorum)
+                : List.of(recoverManager(), quorum);
+    }
 
- /// Builds the command that restores the latest point in place.
+    /// Builds the command that restores the latest point in place.
     String inPlace() {
-        return withIdentity("restore run --latest --in-place --confirm " + name());
+        return withIdentity("restore run --latest --in-place");
     }
 
     /// Builds the command that restores the latest point to a file, on any machine.
@@ -75,13 +79,13 @@ record RunbookCommands(RunbookFacts facts) {
         return line(
                 "quorate restore %s -c %s --latest --to-file %s"
                         .formatted(verb, name(), OwnerProcedure.SNAPSHOT),
-                List.of(store, List.of("--trust", facts.fingerprint()), identity(), yes(verb)));
+                List.of(store, List.of("--trust", facts.fingerprint()), identity()));
     }
 
     private String elsewhere(String verb, List<String> store, List<String> trust) {
         return line(
                 restored(verb, "--latest", successor(), members()),
-                List.of(store, trust, identity(), yes(verb)));
+                List.of(store, trust, identity()));
     }
 
     /// Returns the name of the replacement cluster.
@@ -154,10 +158,6 @@ record RunbookCommands(RunbookFacts facts) {
 
     private static int otherPort(int port) {
         return port < 65_000 ? port + 100 : port - 100;
-    }
-
-    private static List<String> yes(String verb) {
-        return verb.equals("run") ? List.of("--yes") : List.of();
     }
 
     private List<String> identity() {

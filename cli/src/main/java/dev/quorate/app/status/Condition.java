@@ -55,7 +55,7 @@ public record Condition(
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
         DRILL_FAILED("DrillFailed", Severity.WARNING),
         ESCROW_OUTDATED("EscrowOutdated", Severity.WARNING),
- CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
+        CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
         HOOK_FAILING("HookFailing", Severity.WARNING),
         ROLLOUT_INCOMPLETE("RolloutIncomplete", Severity.WARNING),
         SSH_UNREACHABLE("SshUnreachable", Severity.WARNING),
@@ -63,7 +63,7 @@ public record Condition(
         NEW_LINEAGE("NewLineage", Severity.WARNING),
         DAEMON_NOT_RUNNING("DaemonNotRunning", Severity.WARNING),
         ESCROW_MISSING("EscrowMissing", Severity.WARNING),
- REPAIR_PAUSED("RepairPaused", Severity.INFO),
+        REPAIR_PAUSED("RepairPaused", Severity.INFO),
         MEMBER_IN_MAINTENANCE("MemberInMaintenance", Severity.INFO);
 
         private final String text;

@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import java.util.List;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.adoption.AdoptionService;
@@ -19,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /// The prompts and output of the commands that adopt an external cluster or change its spec.
@@ -97,7 +97,11 @@ record AdoptionFlow(
     /// Checks a changed spec and, unless this is a dry run, stores it.
     int apply(Cluster cluster, @Nullable Path file, List<String> escrow, @Nullable String confirm)
             throws IOException, InterruptedException {
-        var desired = (file == null && !escrow.isEmpty() ? cluster.spec() : service.planChange(cluster, file, terminal)).withEscrow(escrow);
+        var desired =
+                (file == null && !escrow.isEmpty()
+                                ? cluster.spec()
+                                : service.planChange(cluster, file, terminal))
+                        .withEscrow(escrow);
         var changes = SpecDiff.between(cluster.spec(), desired);
         var unchanged = changes.isEmpty();
         PlanView.printChanges(terminal, changes);

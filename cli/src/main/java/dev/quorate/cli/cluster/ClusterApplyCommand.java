@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.certs.CertificateService;
@@ -8,6 +7,7 @@ import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.EndpointsHook;
@@ -52,12 +52,12 @@ public final class ClusterApplyCommand extends ChangeCommand {
     private @Nullable String confirm;
 
     @Mixin private ClusterOption option;
-@Mixin private EscrowOption escrow;
+    @Mixin private EscrowOption escrow;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var service = new ClusterService(app());
- var escrowKeys = escrow.recipients(spec.commandLine());
+        var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = app().open(option.required())) {
             if (cluster.isExternal()) {
                 return new AdoptionFlow(
@@ -69,7 +69,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
                         .apply(cluster, file, escrowKeys, confirm);
             }
             awaitReady(cluster);
-            var plan = service.planApply(cluster, file, escrowKeys,  terminal());
+            var plan = service.planApply(cluster, file, escrowKeys, terminal());
             execute(
                     plan,
                     () -> terminal().confirmSpec(change, confirm, cluster.name(), plan.changes()),

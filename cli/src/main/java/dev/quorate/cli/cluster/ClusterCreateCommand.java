@@ -1,14 +1,14 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.backup.EscrowService;
-import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.doctor.ServerCheck;
 import dev.quorate.app.doctor.Servers;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.PlanView;
+import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.DnsLabel;
@@ -63,7 +63,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
 
     @Mixin private EscrowOption escrow;
 
-static final class Source {
+    static final class Source {
         @Option(
                 names = "--local",
                 paramLabel = "N",
@@ -112,10 +112,11 @@ static final class Source {
                     creator.apply(plan, change.timeouts(), caller(), terminal),
                     "Cluster \"%s\" created".formatted(name));
             if (EscrowService.missing(plan.spec())) {
- terminal.note("warning: without an escrow, the CAs are lost if this machine is lost");
- terminal.next(EscrowService.enable(name));
- }
- terminal.next(
+                terminal.note(
+                        "warning: without an escrow, the CAs are lost if this machine is lost");
+                terminal.next(EscrowService.enable(name));
+            }
+            terminal.next(
                     "eval \"$(quorate cluster env -c %s)\"; etcdctl member list".formatted(name));
         }
         return ExitCode.DONE;
@@ -127,10 +128,11 @@ static final class Source {
             checkName(name);
         }
         var escrowKeys = escrow.recipients(spec.commandLine());
- if (source.file != null) {
- var read = creator.read(name, source.file, terminal()).withEscrow(escrowKeys);
+        if (source.file != null) {
+            var read = creator.read(name, source.file, terminal()).withEscrow(escrowKeys);
             checkName(read.name());
-            return new ClusterCreator.Request(read.name(), Optional.of(read), 0, Optional.empty(), escrowKeys);
+            return new ClusterCreator.Request(
+                    read.name(), Optional.of(read), 0, Optional.empty(), escrowKeys);
         }
         if (name == null) {
             throw usageError("--local requires NAME");
@@ -140,7 +142,8 @@ static final class Source {
                 Optional.empty(),
                 source.local,
                 Optional.ofNullable(version)
-                        .map(text -> EtcdVersionOption.parse(text, spec.commandLine())), escrowKeys);
+                        .map(text -> EtcdVersionOption.parse(text, spec.commandLine())),
+                escrowKeys);
     }
 
     private void checkName(String given) {

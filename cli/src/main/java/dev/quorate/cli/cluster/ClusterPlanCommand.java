@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import java.util.List;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.cluster.ClusterService;
@@ -20,6 +19,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Implements `quorate cluster plan`.
 @Command(
@@ -60,7 +60,7 @@ public final class ClusterPlanCommand extends BaseCommand {
                         .apply(cluster, file, List.of(), null);
             }
             AppContext.requireNotDestroyed(cluster);
-            var plan = service.planApply(cluster, file, List.of(),  terminal);
+            var plan = service.planApply(cluster, file, List.of(), terminal);
             PlanView.printDryRun(terminal, plan, output.format);
             ClusterApplyCommand.printDrift(terminal, cluster.name(), service.flagDrift(plan));
         }

@@ -1,8 +1,8 @@
 package dev.quorate.cli.command;
 
-import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.backup.EscrowService;
 
 import org.jspecify.annotations.Nullable;
 
@@ -41,25 +41,27 @@ public abstract class BaseCommand implements Callable<Integer> {
     }
 
     /// Returns whether this run may change a cluster's spec, record or keys. Such commands have
- /// `--dry-run`, unless they override this.
- protected boolean changesState() {
- var dryRun = spec.findOption("--dry-run");
- return dryRun != null && !dryRun.<Boolean>getValue();
- }
+    /// `--dry-run`, unless they override this.
+    protected boolean changesState() {
+        var dryRun = spec.findOption("--dry-run");
+        return dryRun != null && !dryRun.<Boolean>getValue();
+    }
 
- /// Updates the escrows and closes what [#app] has opened. This is called after the command has
- /// run, even if it failed.
- public final synchronized void finish() {
- if (app == null) {
- return;
- }
- var clock = app.clock();
- try {
- app.openedState().filter(_ -> changesState()).ifPresent(state -> new EscrowService(state, clock).updateAll(terminal()));
- } finally {
- app.close();
- }
- }
+    /// Updates the escrows and closes what [#app] has opened. This is called after the command has
+    /// run, even if it failed.
+    public final synchronized void finish() {
+        if (app == null) {
+            return;
+        }
+        var clock = app.clock();
+        try {
+            app.openedState()
+                    .filter(_ -> changesState())
+                    .ifPresent(state -> new EscrowService(state, clock).updateAll(terminal()));
+        } finally {
+            app.close();
+        }
+    }
 
     protected final Caller caller() {
         return Caller.of(environment().variables());
@@ -67,6 +69,11 @@ public abstract class BaseCommand implements Callable<Integer> {
 
     protected final Terminal terminal() {
         return new Terminal(spec.commandLine(), environment());
+    }
+
+    /// Completes the commands in a remedy. See [CommandSuggester].
+    public final String complete(String remedy) {
+        return new CommandSuggester(spec.commandLine(), environment()).complete(remedy);
     }
 
     /// Returns an error for bad arguments, which exits with code 2.

@@ -70,7 +70,8 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                         app(), address.get(), identity.identities(), trust.fingerprints());
         var plan = service.plan(name);
         for (var skipped : plan.skipped()) {
-            terminal.note("Skipped cluster \"%s\": %s".formatted(skipped.name(), skipped.problem()));
+            terminal.note(
+                    "Skipped cluster \"%s\": %s".formatted(skipped.name(), skipped.problem()));
             terminal.next(skipped.remedy());
         }
         var recovered = new ArrayList<ManagerRecovery.Recovered>();
@@ -86,12 +87,12 @@ public final class DrRecoverManagerCommand extends BaseCommand {
     }
 
     /// The service updates the escrow itself, before it reads the status.
- @Override
- protected boolean changesState() {
- return false;
- }
+    @Override
+    protected boolean changesState() {
+        return false;
+    }
 
- private void print(ManagerRecovery.Recovered cluster) {
+    private void print(ManagerRecovery.Recovered cluster) {
         var terminal = terminal();
         terminal.data(
                 "%s cluster \"%s\" from the escrow of %s"
@@ -104,14 +105,21 @@ public final class DrRecoverManagerCommand extends BaseCommand {
         }
         for (var change : cluster.changes()) {
             terminal.data(
-                    "  " + new SpecDiff.Change(change.field(), change.before(), change.after(), false));
+                    "  "
+                            + new SpecDiff.Change(
+                                    change.field(), change.before(), change.after(), false));
         }
         cluster.warnings().forEach(warning -> terminal.note("warning: " + Text.printable(warning)));
         cluster.status()
                 .ifPresent(status -> {
                     terminal.data("");
-                    ClusterStatusCommand.print(terminal, environment(), status, output.format, AppContext.PROBE_TIMEOUT);
+                    ClusterStatusCommand.print(
+                            terminal,
+                            environment(),
+                            status,
+                            output.format,
+                            AppContext.PROBE_TIMEOUT);
                 });
- terminal.data("");
+        terminal.data("");
     }
 }
