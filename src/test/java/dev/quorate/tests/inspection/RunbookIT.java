@@ -1,10 +1,8 @@
 package dev.quorate.tests.inspection;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -109,7 +107,7 @@ class RunbookIT {
             var words = new ArrayList<>(command);
             encryption.ifPresent(keys -> {
                 Collections.replaceAll(words, "FILE", keys.identity().toString());
-                Collections.replaceAll(words, "recovery.txt", keys.recovery().toString());
+                Collections.replaceAll(words, "ESCROW_IDENTITY", keys.recovery().toString());
             });
             var run = by.confirming(ArchivedCluster.NAME, words.toArray(String[]::new));
             assertThat(run.exitCode()).as(run.toString()).isIn(DONE_OR_WARNED);
@@ -200,11 +198,11 @@ class RunbookIT {
             moveAllButMembers(home, copy);
             moveAllButMembers(copy, home);
             lost.subList(lost.size() - 5, lost.size() - 3).forEach(this::execute);
- if (encryption.isPresent()) {
- assertThat(lost).hasSize(6);
- moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
- assertThat(execute(lost.get(0))).contains("HEALTHY");
- }
+            if (encryption.isPresent()) {
+                assertThat(lost).hasSize(6);
+                moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
+                assertThat(execute(lost.get(0))).contains("HEALTHY");
+            }
 
             restoreElsewhere("second-manager", lost.subList(lost.size() - 3, lost.size()));
         }
@@ -240,15 +238,15 @@ class RunbookIT {
         void loseEverything() throws Exception {
             MemberProcess.killAll(fixture.quorate.home());
             var lost = section("Everything is lost");
- if (encryption.isEmpty()) {
- restoreElsewhere("new-machine", lost);
- return;
- }
- assertThat(lost).hasSize(2);
- DurableFiles.deleteTree(fixture.quorate.home());
- execute(lost.get(0));
- execute(Stream.concat(lost.get(1).stream(), Stream.of("--confirm", "dev")).toList());
- expectKey(fixture.quorate, "dev", "app/0");
+            if (encryption.isEmpty()) {
+                restoreElsewhere("new-machine", lost);
+                return;
+            }
+            assertThat(lost).hasSize(2);
+            DurableFiles.deleteTree(fixture.quorate.home());
+            execute(lost.get(0));
+            execute(lost.get(1));
+            expectKey(fixture.quorate, "dev", "app/0");
         }
 
         private void restoreElsewhere(String place, List<List<String>> commands) throws Exception {

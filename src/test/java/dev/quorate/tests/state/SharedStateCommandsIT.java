@@ -127,7 +127,8 @@ class SharedStateCommandsIT {
                         "manager.json",
                         "cluster.yaml",
                         "record.json",
-                        "pki/signer/key.pem", "signature.json")
+                        "pki/signer/key.pem",
+                        "signature.json")
                 .doesNotContain("password");
         assertThat(
                         a.succeed("backup", "list", "-c", "prod")
@@ -174,10 +175,15 @@ class SharedStateCommandsIT {
 
     /// Follows the runbook from the escrow to a new shared state.
     private void recoverFromEscrow(String runbook) throws Exception {
-        var command = runbook.replaceFirst("(?s).*\nquorate (dr recover-manager [^\n]*).*", "$1").replace("'", "").replace("recovery.txt", directory.resolve("recovery").toString());
- var recovered = machine("c", state.variables("shared-recovered")).succeed(command.split(" "));
- assertThat(recovered.err()).contains("clusters/prod/password is missing on this machine");
- machine("d", state.variables("shared-recovered")).succeed(
+        var command =
+                runbook.replaceFirst("(?s).*\nquorate (dr recover-manager [^\n]*).*", "$1")
+                        .replace("'", "")
+                        .replace("ESCROW_IDENTITY", directory.resolve("recovery").toString());
+        var recovered =
+                machine("c", state.variables("shared-recovered")).succeed(command.split(" "));
+        assertThat(recovered.err()).contains("clusters/prod/password is missing on this machine");
+        machine("d", state.variables("shared-recovered"))
+                .succeed(
                         "backup",
                         "verify",
                         "-c",

@@ -1,20 +1,17 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.MemberStatus;
+import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.SshTarget;
-import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateEncodingException;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -39,28 +36,40 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
     }
 
     /// Reports the files that a spec names and this machine lacks.
- static List<String> missingFiles(ClusterSpec spec) {
- var files = new TreeSet<Path>();
+    static List<String> missingFiles(ClusterSpec spec) {
+        var files = new TreeSet<Path>();
         spec.accessibleHosts()
                 .forEach(host -> host.ssh().flatMap(SshTarget::identityFile).ifPresent(files::add));
-        spec.endpointsHook().stream().limit(1).map(Path::of).filter(Path::isAbsolute).forEach(files::add);
+        spec.endpointsHook().stream()
+                .limit(1)
+                .map(Path::of)
+                .filter(Path::isAbsolute)
+                .forEach(files::add);
         spec.external()
                 .ifPresent(external -> {
                     external.caFile().ifPresent(files::add);
                     external.client()
-                            .ifPresent(pair -> files.addAll(List.of(pair.certFile(), pair.keyFile())));
+                            .ifPresent(
+                                    pair -> files.addAll(List.of(pair.certFile(), pair.keyFile())));
                     external.login().ifPresent(login -> files.add(login.passwordFile()));
                 });
-        return files.stream().filter(file -> !Files.exists(file)).map("%s is missing on this machine; copy it here, or change the path with `cluster apply -f`"::formatted).toList();
- }
+        return files.stream()
+                .filter(file -> !Files.exists(file))
+                .map(file ->
+                        file
+                                + " is missing on this machine; copy it here, or change the path"
+                                + " with `cluster apply -f`")
+                .toList();
+    }
 
- /// Returns the differences that only the operator can resolve.
- ///
- /// @param later a trusted `cluster.json` that is newer than the escrow
- List<String> warnings(Optional<ClusterManifest> later) throws IOException {
- var spec = status.spec();
- var warnings = new ArrayList<String>();
- if (cluster.isExternal()) { return warnings;
+    /// Returns the differences that only the operator can resolve.
+    ///
+    /// @param later a trusted `cluster.json` that is newer than the escrow
+    List<String> warnings(Optional<ClusterManifest> later) throws IOException {
+        var spec = status.spec();
+        var warnings = new ArrayList<String>();
+        if (cluster.isExternal()) {
+            return warnings;
         }
         for (var member : status.members()) {
             if (member.host().isEmpty()) {

@@ -3,15 +3,14 @@ package dev.quorate.app.recovery;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
-import dev.quorate.app.backup.EscrowService;
-import dev.quorate.app.status.Condition;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -26,7 +25,6 @@ import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -137,29 +135,34 @@ public record ManagerRecovery(
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.ESCROW_MISSING,
-                    "cluster \"%s\" has no escrow in %s".formatted(name, address),
+                    "there is no escrow of cluster \"%s\" in %s".formatted(name, address),
                     "Nothing was changed.",
-                    ("quorate cluster adopt %1$s --discover%2$s --trust FINGERPRINT  # if it was adopted: continues its backups\n"
-                                    + "quorate restore run -c %1$s --latest --as NEW_NAME -f SPEC%2$s --trust FINGERPRINT --identity FILE  # if it was managed")
+                    ("quorate cluster adopt %1$s --discover%2$s --trust FINGERPRINT  # if it was"
+                         + " adopted: continues its backups\n"
+                         + "quorate restore run -c %1$s --latest --as NEW_NAME -f SPEC%2$s --trust"
+                         + " FINGERPRINT --identity FILE  # if it was managed")
                             .formatted(name, store));
         }
         var escrow = repository.escrow().open(identities, trusted);
         var signed = escrow.signed();
         var reader = new SpecReader(directory.store());
         var escrowed =
-                reader.readStored("escrow.age", signed.archive().text(EscrowArchive.SPEC)).orThrow();
+                reader.readStored("escrow.age", signed.archive().text(EscrowArchive.SPEC))
+                        .orThrow();
         var later =
-                repository.spec(signed.signer()).isEmpty()
+                repository.untrustedClusterManifest(signed.signer()).isPresent()
                         ? Optional.<ClusterManifest>empty()
                         : repository
                                 .clusterManifest()
-                                .filter(found -> found.signatureStatus().isSignedBy(signed.signer()))
+                                .filter(found ->
+                                        found.signatureStatus().isSignedBy(signed.signer()))
                                 .map(ClusterManifest.Found::manifest)
                                 .filter(found -> found.updatedAt().isAfter(signed.writtenAt()));
         var spec =
                 later.map(found -> reader.readStored("cluster.json", found.spec()).orThrow())
                         .orElse(escrowed);
-        var configured = spec.backup().store().orElse(new StoreAddress.Directory(directory.store()));
+        var configured =
+                spec.backup().store().orElse(new StoreAddress.Directory(directory.store()));
         spec = configured.equals(address) ? spec : spec.withStore(address);
         directory.sharing().requireSafe(spec);
         return new Candidate(escrow, escrowed, spec, later);
@@ -195,51 +198,65 @@ public record ManagerRecovery(
             state.store().write(state.key(INCOMPLETE), new byte[0], StateStore.Durability.SYNC);
             trustHosts(candidate, state, warnings);
             if (directory.cluster(name).isEmpty()) {
-                candidate.escrow().signed().archive().install(state, () -> {
-                    state.write(candidate.spec());
-                    candidate.escrow().recordIn(state, candidate.spec(), false);
-                });
+                candidate
+                        .escrow()
+                        .signed()
+                        .archive()
+                        .install(
+                                state,
+                                () -> {
+                                    state.write(candidate.spec());
+                                    candidate.escrow().recordIn(state, candidate.spec(), false);
+                                });
                 var current = candidate.spec().equals(candidate.escrowed());
                 candidate.escrow().recordIn(state, candidate.spec(), current);
             }
         }
         warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
- var status = Optional.<ClusterStatus>empty();
- try (var _ = progress.task("Checking cluster " + name)) {
- status = Optional.of(align(candidate, warnings, progress));
- } catch (OperatorException failed) {
- warnings.add("cannot show the status: " + failed.problem());
- }
- state.store().delete(state.key(INCOMPLETE));
- return result(candidate, directory.spec(state), warnings, status);
- }
+        var status = Optional.<ClusterStatus>empty();
+        try (var _ = progress.task("Checking cluster " + name)) {
+            status = Optional.of(align(candidate, warnings, progress));
+        } catch (OperatorException failed) {
+            warnings.add("cannot show the status: " + failed.problem());
+        }
+        state.store().delete(state.key(INCOMPLETE));
+        return result(candidate, directory.spec(state), warnings, status);
+    }
 
- private ClusterStatus align(Candidate candidate, List<String> warnings, ProgressListener progress) throws IOException, InterruptedException {
- var directory = app.stateDirectory();
- try (var cluster = app.open(candidate.spec().name());
- var store = ClusterStore.open(directory, cluster)) {
- var signed = candidate.escrow().signed();
- if (store.repository().escrow().newest(signed.signer(), cluster.record().createdAt()) > signed.sequence()) {
- warnings.add("escrow.age was replaced with an older copy; look for a newer version in the store");
- }
- Jobs.scanNow(directory, cluster, app.clock());
- var service = new StatusService(app);
- var seen = service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
- var differences = new EscrowDifferences(cluster, seen);
- warnings.addAll(differences.warnings(candidate.later()));
- var aligned = differences.alignedSpec();
- if (!aligned.equals(seen.spec())) {
- cluster.write(aligned);
- } else if (!seen.has(Condition.Type.ESCROW_OUTDATED)) {
- return seen;
- }
- new EscrowService(directory, app.clock()).updateAll(progress);
- return service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
- }
- }
+    private ClusterStatus align(
+            Candidate candidate, List<String> warnings, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var directory = app.stateDirectory();
+        try (var cluster = app.open(candidate.spec().name());
+                var store = ClusterStore.open(directory, cluster)) {
+            var signed = candidate.escrow().signed();
+            if (store.repository().escrow().newest(signed.signer(), cluster.record().createdAt())
+                    > signed.sequence()) {
+                warnings.add(
+                        "escrow.age was replaced with an older copy; look for a newer version in"
+                                + " the store");
+            }
+            Jobs.scanNow(directory, cluster, app.clock());
+            var service = new StatusService(app);
+            var seen = service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
+            var differences = new EscrowDifferences(cluster, seen);
+            warnings.addAll(differences.warnings(candidate.later()));
+            var aligned = differences.alignedSpec();
+            if (!aligned.equals(seen.spec())) {
+                cluster.write(aligned);
+            } else if (!seen.has(Condition.Type.ESCROW_OUTDATED)) {
+                return seen;
+            }
+            new EscrowService(directory, app.clock()).updateAll(progress);
+            return service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
+        }
+    }
 
     private static Recovered result(
-            Candidate from, ClusterSpec spec, List<String> warnings, Optional<ClusterStatus> status) {
+            Candidate from,
+            ClusterSpec spec,
+            List<String> warnings,
+            Optional<ClusterStatus> status) {
         var changes = SpecDiff.between(from.escrowed(), spec);
         return new Recovered(
                 spec.name(), from.escrow().signed().writtenAt(), changes, warnings, status);

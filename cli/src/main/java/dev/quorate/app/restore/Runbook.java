@@ -34,7 +34,7 @@ final class Runbook {
             runbook.external(external.get());
         } else {
             runbook.everythingLost();
- runbook.memberLost();
+            runbook.memberLost();
             runbook.quorumLost();
             runbook.dataDeleted();
             runbook.managerLost();
@@ -379,19 +379,32 @@ final class Runbook {
         recoverState(
                 "The state directory `%s` holds the CAs, the signing key and the journal, which are required to manage the cluster. Restore it promptly. If you have a copy, put it at the same path with the same owner, then check:"
                         .formatted(facts.stateRoot()));
-        text("", "If the state cannot be recovered, restore into a new cluster from the backup store, on any machine with Quorate. Its clients need new certificates:", "");
- shell(commands.elsewhere());
- serverAccess();
- localStoreWarning();
- }
+        text(
+                "",
+                "If the state cannot be recovered, restore into a new cluster from the backup"
+                        + " store, on any machine with Quorate. Its clients need new certificates:",
+                "");
+        shell(commands.elsewhere());
+        serverAccess();
+        localStoreWarning();
+    }
 
     /// @param directoryText the instructions for a state that is not shared
     private void recoverState(String directoryText) {
- if (!facts.spec().backup().escrow().isEmpty()) {
- text("On a new machine, recover the spec, the keys and the hosts' public keys from the escrow. `%s` is the identity of an escrow recipient. The command checks the escrow's signature, changes no member, and ends with the status:".formatted(RunbookCommands.RECOVERY), "");
- shell(commands.recoverManager());
- text("", "Then install the daemon there, and make sure that the old one does not return.", "", "### Without the escrow", "");
- }
+        if (!facts.spec().backup().escrow().isEmpty()) {
+            text(
+                    "On a new machine, recover the spec, the keys and the hosts' public keys from the escrow. `%s` is the identity file of an escrow recipient. The command checks the escrow's signature, changes no member, and ends with the status:"
+                            .formatted(RunbookCommands.RECOVERY),
+                    "");
+            shell(commands.recoverManager());
+            text(
+                    "",
+                    "Then install the daemon there, and make sure that the old one does not"
+                            + " return.",
+                    "",
+                    "### Without the escrow",
+                    "");
+        }
         text(
                 facts.sharedState()
                         .map(url ->
@@ -399,7 +412,7 @@ final class Runbook {
                                         .formatted(url))
                         .orElse(directoryText),
                 "");
-        
+
         shell(commands.cluster("cluster status"), "quorate ops list");
     }
 
@@ -409,18 +422,28 @@ final class Runbook {
                 "## Everything is lost",
                 "",
                 "You need Quorate %s or later, %s, and the signing key fingerprint from this page. On a new machine, run:"
-                        .formatted(facts.toolVersion(), String.join(", ", needed())), "");
- if (facts.spec().backup().escrow().isEmpty()) {
- shell(commands.elsewhere());
- serverAccess();
- text("", "This creates a cluster with another name and new CAs, because there is no escrow. To keep both in the future, add `backup.escrow` to the spec.");
- } else {
- shell(commands.recoverAll());
- text("", "`%s` is the identity of an escrow recipient. The cluster keeps its name, its CAs and its backups, so clients keep their certificates. To use other hosts or addresses, run `quorate host trust -f SPEC`, and add `-f SPEC` to the last command.".formatted(RunbookCommands.RECOVERY));
- if (commands.onServers()) {
- text("", "If `host trust` reports a changed key, compare the fingerprint on the server's console, and add `--replace HOST`.");
- }
- }
+                        .formatted(facts.toolVersion(), String.join(", ", needed())),
+                "");
+        if (facts.spec().backup().escrow().isEmpty()) {
+            shell(commands.elsewhere());
+            serverAccess();
+            text(
+                    "",
+                    "This creates a cluster with another name and new CAs, because there is no"
+                        + " escrow. To keep both in the future, add `backup.escrow` to the spec.");
+        } else {
+            shell(commands.recoverAll());
+            text(
+                    "",
+                    "`%s` is the identity file of an escrow recipient. The cluster keeps its name, its CAs and its backups, so clients keep their certificates. To use other hosts or addresses, run `quorate host trust -f SPEC`, and add `-f SPEC` to the last command."
+                            .formatted(RunbookCommands.RECOVERY));
+            if (commands.onServers()) {
+                text(
+                        "",
+                        "If `host trust` reports a changed key, compare the fingerprint on the"
+                                + " server's console, and add `--replace HOST`.");
+            }
+        }
         localStoreWarning();
     }
 

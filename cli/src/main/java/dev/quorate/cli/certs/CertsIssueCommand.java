@@ -49,11 +49,11 @@ public final class CertsIssueCommand extends BaseCommand {
     @Mixin private OutputOptions output;
 
     @Override
- protected boolean changesState() {
- return true;
- }
+    protected boolean changesState() {
+        return true;
+    }
 
- @Override
+    @Override
     public Integer call() throws IOException {
         if (name.equals(ClusterPki.OWN_CLIENT)) {
             throw usageError(

@@ -51,7 +51,6 @@ public final class RotateCaCommand extends CommandGroup {
                     warn("the cluster is unavailable while its only member restarts");
                 }
                 run(plan, cluster);
-                
             }
             return ExitCode.DONE;
         }

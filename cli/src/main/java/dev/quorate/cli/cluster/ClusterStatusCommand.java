@@ -1,13 +1,13 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.cli.command.Environment;
-import dev.quorate.cli.command.Terminal;
 import dev.quorate.Text;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.MemberStatus.State;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.MemberTable;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -85,17 +85,24 @@ public final class ClusterStatusCommand extends BaseCommand {
     }
 
     private void printText(ClusterStatus status) {
- print(terminal(), environment(), status, output.format, deadline);
- }
+        print(terminal(), environment(), status, output.format, deadline);
+    }
 
- /// Prints a status as text.
- ///
- /// @param deadline the time that each member had to respond
- public static void print(Terminal terminal, Environment environment, ClusterStatus status, Format format, Duration deadline) {
- new StatusView(status, format == Format.WIDE, StatusView.useColor(environment)).lines().forEach(terminal::data);
- terminal.data("");
- MemberTable.print(terminal, status.members(), format);
- if (deadlineMayBeTooShort(status)) {
+    /// Prints a status as text.
+    ///
+    /// @param deadline the time that each member had to respond
+    public static void print(
+            Terminal terminal,
+            Environment environment,
+            ClusterStatus status,
+            Format format,
+            Duration deadline) {
+        new StatusView(status, format == Format.WIDE, StatusView.useColor(environment))
+                .lines()
+                .forEach(terminal::data);
+        terminal.data("");
+        MemberTable.print(terminal, status.members(), format);
+        if (deadlineMayBeTooShort(status)) {
             terminal.note(
                     "note:  members had %s to serve a linearizable read; on a busy machine, try --deadline 10s"
                             .formatted(Text.duration(deadline)));
