@@ -13,7 +13,6 @@ import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
@@ -74,7 +73,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         try (var lock = cluster.lock(Role.OPERATION, command, user)) {
             requireSameRestore(cluster);
             keepAccess(cluster, plan.point().chain().base().manifest(), clock);
-            var placements = ClusterRegistry.placements(cluster.spec());
+            var placements = Placement.initial(cluster.spec());
             var scratch = ScratchDirectory.at(cluster.state().scratch());
             // Once one member has its data, all others must get the same.
             var parts =
@@ -173,7 +172,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         cleanUp(
                 new EtcdutlRestore(binaries, scratch.newFile()),
                 cluster.spec(),
-                ClusterRegistry.placements(cluster.spec()));
+                Placement.initial(cluster.spec()));
     }
 
     static void cleanUp(RestoredData tool, ClusterSpec spec, List<Placement> placements)

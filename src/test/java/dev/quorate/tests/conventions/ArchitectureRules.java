@@ -43,20 +43,28 @@ final class ArchitectureRules {
 
     /// The packages that each package of the manager may use.
     private static final Map<String, Set<String>> MANAGER_USES =
-            Map.of(
-                    "spec", Set.of(),
-                    "json", Set.of("spec"),
-                    "etcd", Set.of("spec"),
-                    "release", Set.of("spec", "json"),
-                    "host", Set.of("spec", "release"),
-                    "observe", Set.of("spec", "etcd", "host", "release"),
-                    "plan", Set.of("spec", "observe"),
-                    "state", Set.of("spec", "json", "etcd", "host", "observe", "plan"),
-                    "apply", Set.of("spec", "etcd", "host", "release", "observe", "plan", "state"),
-                    "control",
+            Map.ofEntries(
+                    entry("spec", Set.of()),
+                    entry("json", Set.of("spec")),
+                    entry("etcd", Set.of("spec")),
+                    entry("release", Set.of("spec", "json")),
+                    entry("host", Set.of("spec", "release")),
+                    entry("observe", Set.of("spec", "etcd", "host", "release")),
+                    entry("plan", Set.of("spec", "observe")),
+                    entry("state", Set.of("spec", "json", "etcd", "host", "observe", "plan")),
+                    entry(
+                            "apply",
+                            Set.of("spec", "etcd", "host", "release", "observe", "plan", "state")),
+                    entry(
+                            "control",
                             Set.of(
                                     "spec", "json", "etcd", "host", "release", "observe", "plan",
-                                    "state", "apply"));
+                                    "state", "apply", "replace")),
+                    entry(
+                            "replace",
+                            Set.of(
+                                    "spec", "host", "release", "observe", "plan", "state",
+                                    "apply")));
 
     /// Each library, and the packages below `dev.quorate` that may use it.
     static final Map<String, List<String>> LIBRARIES =

@@ -93,7 +93,11 @@ class InPlaceIT {
             assertThat(undo.json().path("servedRevision").asLong()).isEqualTo(last + BUMP);
             assertThat(get(cluster, first, "config")).isEqualTo("bad");
             assertCompacted(watcher);
-            assertThat(held()).containsExactly(undo.json().path("savedBackup").asString());
+            assertThat(held())
+                    .as("each has writes that exist nowhere else")
+                    .containsExactly(
+                            restored.path("savedBackup").asString(),
+                            undo.json().path("savedBackup").asString());
             assertThat(writer.losses(cluster))
                     .as("only the writes to the restored cluster are discarded")
                     .isNotEmpty()
@@ -176,14 +180,14 @@ class InPlaceIT {
         assertThat(quorate.succeed(words(restore)).err()).contains("resumes the restore");
         assertThat(get(cluster, first, "config")).isEqualTo("acknowledged");
         assertThat(ManagedCluster.each(cluster.status(), "name")).containsExactly("dev-2");
-        var expired = held();
+        var earlier = held();
         killDuringClosingBackup(cluster, restore, "dev-3");
         long unfinished = put(cluster, first, "config", "only saved");
         quorate.succeed(words("restore undo -c dev --confirm dev"));
         assertThat(get(cluster, first, "config")).isEqualTo("acknowledged");
         assertThat(held())
-                .hasSize(2)
-                .doesNotContainAnyElementsOf(expired)
+                .hasSize(3)
+                .containsAll(earlier)
                 .anyMatch(id -> id.endsWith("-" + unfinished));
     }
 

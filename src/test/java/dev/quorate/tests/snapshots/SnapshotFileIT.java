@@ -365,7 +365,7 @@ class SnapshotFileIT {
 
         quorate.succeed("backup", "prune", "-c", "prod", "--yes");
         assertThat(backups()).hasSize(2);
-        quorate.succeed("backup", "release", id, "-c", "prod");
+        quorate.succeed("backup", "release", id, "-c", "prod", "--yes");
         quorate.succeed("backup", "prune", "-c", "prod", "--yes");
         assertThat(backups())
                 .extracting(backup -> backup.path("id").asString())

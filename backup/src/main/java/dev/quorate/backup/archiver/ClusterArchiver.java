@@ -68,8 +68,8 @@ public final class ClusterArchiver implements AutoCloseable {
             Cluster cluster, Context context, ArchiveSettings settings, ChangeListener listener)
             throws IOException, InterruptedException {
         new AgeRecipients(cluster.spec().backup().recipients()).check();
-        var record = cluster.record();
         var view = cluster.observe(OBSERVE_DEADLINE);
+        var record = cluster.record();
         SourceSelector.order(view, cluster.name());
         var lineage =
                 LineageId.of(view.membership().orElseThrow().clusterId(), record.incarnation());

@@ -99,14 +99,14 @@ public final class SnapshotBackup {
     public Result run(HeldLock lock, StoreAddress store, boolean forArchiver)
             throws IOException, InterruptedException {
         var begun = clock.instant();
-        var record = cluster.record();
         var signer = cluster.pki().signer();
-        repository.requireOwner(record.uid(), signer.verifyingKey());
+        repository.requireOwner(cluster.record().uid(), signer.verifyingKey());
         var recipients = new AgeRecipients(cluster.spec().backup().recipients());
         recipients.check();
         var recovery = new AgeRecipients(cluster.spec().backup().escrow());
         recovery.check();
         var view = cluster.observe(OBSERVE_DEADLINE);
+        var record = cluster.record();
         var candidates = SourceSelector.order(view, cluster.name());
         var membership = view.membership().orElseThrow();
         var lineage =

@@ -34,6 +34,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDecoder;
 import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
@@ -391,7 +392,10 @@ public record AdoptionService(AppContext app) {
                 record.format(),
                 record.name(),
                 record.uid(),
-                app.clusters().incarnation(record.name()),
+                Incarnations.after(
+                        record.incarnation(),
+                        app.clusters().incarnation(record.name()),
+                        app.clock().instant()),
                 record.createdAt(),
                 State.DESTROYED,
                 "",

@@ -22,8 +22,8 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.restore.InPlaceRestorer;
 import dev.quorate.restore.Restorer;
+import dev.quorate.restore.SnapshotSource;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -73,15 +73,17 @@ public record ChangeService(AppContext app) {
                 cluster, intent, current, desired, command, preview, unfinishedDestroy);
     }
 
-    /// A changed host key is not an outage, so it must not be reported with the remedies for one.
-    private static void requireKnownHostKeys(Cluster cluster)
+    /// A new or changed host key is not an outage, so it must not be reported with the remedies for
+    /// one.
+    public static void requireKnownHostKeys(Cluster cluster)
             throws IOException, InterruptedException {
         for (var host : cluster.spec().hosts()) {
             try {
                 var _ = cluster.hosts().inspect(host, AppContext.PROBE_TIMEOUT);
             } catch (IOException failed) {
                 if (failed instanceof SshException ssh
-                        && ssh.error().code() == ErrorCode.SSH_HOST_KEY_CHANGED) {
+                        && (ssh.error().code() == ErrorCode.SSH_HOST_KEY_CHANGED
+                                || ssh.error().code() == ErrorCode.SSH_HOST_KEY_UNKNOWN)) {
                     throw ssh.error().withUnchanged("Nothing was changed.");
                 }
             }
@@ -244,7 +246,7 @@ public record ChangeService(AppContext app) {
             Restorer.removePartialFiles(cluster, binaries);
         }
         if (destroying && cluster.record().state() == State.RESTORING) {
-            new InPlaceRestorer(cluster, binaries).removePartialFiles();
+            new SnapshotSource(cluster, binaries).removePartialFiles();
         }
     }
 

@@ -17,6 +17,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -85,14 +86,9 @@ public record ClusterCreator(AppContext app) {
                 preview = cluster.preview(intent(cluster), spec);
             }
         } else {
-            preview =
-                    PlanPreview.ofNew(
-                            spec, ClusterRegistry.placements(spec), app.clock().instant());
+            preview = PlanPreview.ofNew(spec, Placement.initial(spec), app.clock().instant());
         }
-        var hosts =
-                ClusterRegistry.placements(spec).stream()
-                        .map(placement -> placement.host())
-                        .toList();
+        var hosts = Placement.initial(spec).stream().map(placement -> placement.host()).toList();
         return new DryRun(
                 DryRunResult.of(spec.name(), List.of(), preview),
                 spec.version().toString(),
@@ -132,8 +128,7 @@ public record ClusterCreator(AppContext app) {
     }
 
     private static Intent intent(Cluster cluster) throws IOException {
-        return new Intent.Create(
-                cluster.record().incarnation(), ClusterRegistry.placements(cluster.spec()));
+        return new Intent.Create(cluster.record().incarnation(), Placement.initial(cluster.spec()));
     }
 
     /// Returns the spec of an interrupted creation. A creation that was refused before its first

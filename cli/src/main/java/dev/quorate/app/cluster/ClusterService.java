@@ -5,11 +5,14 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.status.OutdatedSpec;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -50,10 +53,25 @@ public record ClusterService(AppContext app) {
                         ? cluster.spec()
                         : new SpecLoader(app, progress).readChange(file, cluster);
         var command = "cluster apply -c " + cluster.name();
+        var plan = new ChangeService(app).plan(cluster, new Intent.Reconcile(), desired, command);
+        if (file == null
+                && plan.preview().steps().stream()
+                        .anyMatch(next -> next.step() instanceof PlanStep.RemoveMember)) {
+            var outdated = OutdatedSpec.of(cluster, cluster.observe(AppContext.PROBE_TIMEOUT));
+            if (outdated.isPresent()) {
+                return new ChangePlan(
+                        cluster,
+                        plan.intent(),
+                        desired,
+                        desired,
+                        command,
+                        new PlanPreview(List.of(), outdated.get()),
+                        plan.unfinishedDestroy());
+            }
+        }
         return new RolloutService(app)
                 .withFlags(
-                        new ChangeService(app)
-                                .plan(cluster, new Intent.Reconcile(), desired, command),
+                        plan,
                         file == null
                                 ? command
                                 : command + " -f " + ShellText.quoted(file.toString()));

@@ -53,6 +53,13 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
     /// Reads a changed spec and checks that it can be applied to the existing cluster.
     public ClusterSpec readChange(Path file, Cluster cluster)
             throws IOException, InterruptedException {
+        var desired = readMove(file, cluster);
+        return cluster.isExternal() ? desired : withOccupiedHosts(file, desired, cluster);
+    }
+
+    /// Like [#readChange], but allows any change of the hosts, because all members are replaced.
+    public ClusterSpec readMove(Path file, Cluster cluster)
+            throws IOException, InterruptedException {
         var current = cluster.spec();
         var loaded =
                 read(
@@ -81,7 +88,7 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
             var refusal = UpgradePath.notByApplying(desired, versions.highest(current), file);
             throw notApplicable(refusal.problem(), refusal.remedy());
         }
-        return cluster.isExternal() ? desired : withOccupiedHosts(file, desired, cluster);
+        return desired;
     }
 
     /// Keeps an omitted host in the spec, as draining, until its member has moved.

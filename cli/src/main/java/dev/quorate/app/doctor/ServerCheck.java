@@ -9,9 +9,9 @@ import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -101,7 +101,7 @@ public record ServerCheck(AppContext app, Servers servers) {
     public void requireForNewCluster(ProgressListener progress)
             throws IOException, InterruptedException {
         var first =
-                ClusterRegistry.placements(servers.spec()).stream()
+                Placement.initial(servers.spec()).stream()
                         .map(placement -> placement.host())
                         .toList();
         require(probes(host -> first.contains(host.name()), _ -> false), progress);

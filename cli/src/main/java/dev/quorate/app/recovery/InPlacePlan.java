@@ -15,7 +15,7 @@ import java.util.Optional;
 /// @param source the name of the selected one
 /// @param revision the revision that is restored
 /// @param servedRevision the first revision of the restored cluster
-/// @param discardedRevisions for an undo, the revisions written since the last restore
+/// @param discards empty if no known write is lost
 /// @param unreachableHosts the hosts that are fenced only when they return
 /// @param restore the backup and archive segments, if the operator named a target
 public record InPlacePlan(
@@ -25,7 +25,7 @@ public record InPlacePlan(
         Optional<String> source,
         long revision,
         long servedRevision,
-        Optional<Long> discardedRevisions,
+        Optional<Discards> discards,
         List<Placement> members,
         List<String> unreachableHosts,
         List<String> steps,

@@ -8,19 +8,20 @@ import java.util.Optional;
 /// @param revision the revision that was restored
 /// @param servedRevision the first revision of the restored cluster
 /// @param verifiedMembers the members that responded to this machine, and so were compared
+/// @param keys empty if no member was compared, because a resumed restore has no snapshot
 /// @param matchesSource false if a client compacted the cluster before it could be compared
 /// @param savedBackup the backup of the state before the restore
 /// @param outageSeconds from stopping the first old member until all new ones were healthy; empty
 ///   if the outage may have begun earlier
 public record InPlaceResult(
         String cluster,
-        String operation,
-        String lineage,
+        Optional<String> operation,
+        Optional<String> lineage,
         long revision,
         long servedRevision,
         int members,
         int verifiedMembers,
-        long keys,
+        Optional<Long> keys,
         boolean matchesSource,
         Optional<String> savedBackup,
         Optional<Duration> outageSeconds) {}

@@ -3,6 +3,7 @@ package dev.quorate.app.recovery;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.manager.replace.SourceChoice;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.util.Optional;
@@ -18,7 +19,8 @@ public record RecoverySource(
         String location,
         Optional<Long> revision,
         Optional<String> problem,
-        @JsonIgnore Optional<Point> point) {
+        @JsonIgnore Optional<Point> point)
+        implements SourceChoice.Candidate {
     /// The name of the source that consists of the backups and the archive.
     public static final String BACKUP = "backup";
 

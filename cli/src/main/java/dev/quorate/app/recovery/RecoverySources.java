@@ -1,9 +1,10 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.Text;
 import dev.quorate.app.Errors;
-import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.recovery.RecoverySource.Point;
@@ -14,128 +15,142 @@ import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.status.SpoolState;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
-import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.replace.SourceChoice;
+import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Previous;
-import dev.quorate.restore.kubeadm.ControlPlane;
-import dev.quorate.restore.kubeadm.ControlPlane.Node;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// Finds every copy of one incarnation's data, and the revision that each would recover. A source
 /// that cannot be read is reported and does not hide the others.
 ///
 /// @param state the incarnation to look for
-/// @param binaries finds the etcd that reads the members' data
 /// @param work keeps the members' snapshots until one is restored
-record RecoverySources(
-        AppContext app,
-        Cluster cluster,
-        Previous state,
-        Binaries binaries,
-        TemporaryDirectory work,
-        ProgressListener progress) {
-    /// Finds or installs etcd, only when there is data to read.
-    interface Binaries {
-        EtcdBinaries get() throws IOException, InterruptedException;
-    }
+record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirectory work) {
+    /// The sources that were compared.
+    ///
+    /// @param from the source that the operator has named
+    record Choice(
+            List<RecoverySource> sources,
+            Optional<RecoverySource> selected,
+            Optional<String> from) {
+        long highestRevision() {
+            return sources.stream()
+                    .flatMap(source -> source.revision().stream())
+                    .reduce(0L, Math::max);
+        }
 
-    private interface Copier {
-        void copyTo(Path member) throws IOException, InterruptedException;
+        /// Describes what the selected source lacks.
+        List<String> notes(ClusterRecord.Request request, Cluster cluster) throws IOException {
+            if (selected.isEmpty()) {
+                return List.of();
+            }
+            var notes = new ArrayList<String>();
+            long revision = selected.get().revision().orElseThrow();
+            long best =
+                    SourceChoice.select(sources, Optional.empty())
+                            .flatMap(RecoverySource::revision)
+                            .orElse(0L);
+            if (revision < best) {
+                notes.add(
+                        "Another source has %s more. Without --from, that one is used."
+                                .formatted(Text.count(best - revision, "revision")));
+            }
+            int spooled = SpoolState.ofAnyMachine(cluster.state()).segments();
+            if (spooled > 0 && cluster.daemon().isEmpty()) {
+                notes.add(
+                        "The backups lack %s on the daemon's machine, which may be newer. To upload them first, run there: quorate daemon run"
+                                .formatted(Text.count(spooled, "archive segment")));
+            }
+            if (!(selected.get().point().orElseThrow().target() instanceof RestoreTarget.File)) {
+                notes.add(
+                        "Writes after revision %d were not backed up and are lost."
+                                .formatted(revision));
+            } else if (request.kind() == ClusterRecord.Request.Kind.RECOVERY) {
+                notes.add(
+                        "Writes that %s did not know to be committed are lost, even if clients saw them acknowledged."
+                                .formatted(selected.get().name()));
+            }
+            notes.add("Watchers must relist, and lease TTLs restart.");
+            return notes;
+        }
     }
 
     private interface Reader {
         RecoverySource read() throws IOException, InterruptedException;
     }
 
-    /// Returns the members first. At the same revision they are the better source, because the
+    /// Lists the members first. At the same revision they are the better source, because the
     /// archive has no changes of users and roles, and may need an identity to decrypt it.
-    List<RecoverySource> find(ClusterView view, List<Node> nodes, Optional<StoreAddress> store)
+    ///
+    /// @param from a member or [RecoverySource#BACKUP]; empty for the source that loses least
+    Choice choose(TargetReport report, ClusterView view, Optional<String> from)
             throws IOException, InterruptedException {
+        long bytes = view.answers().stream().mapToLong(Answered::dbSize).max().orElse(0);
         var sources = new ArrayList<RecoverySource>();
-        for (var host : view.hosts()) {
-            if (host.reachable()) {
-                sources.addAll(on(host));
-            }
-        }
-        var known = ControlPlane.known(cluster.record());
-        for (var node : nodes) {
-            var etcd = node.etcd();
-            Copier copier =
-                    target ->
-                            node.shell()
-                                    .copyData(etcd.dataDir(), state.incarnation(), known, target);
+        for (var copy : report.copiesOf(state.incarnation())) {
             sources.add(
-                    attempt(
-                            etcd.member(),
-                            node.name(),
-                            () -> read(etcd.member(), node.name(), 0, copier)));
+                    copy.data() == TargetReport.Data.MISSING
+                            ? RecoverySource.unusable(
+                                    copy.member(), copy.host(), "the data is missing")
+                            : attempt(
+                                    copy.member(),
+                                    copy.host(),
+                                    () -> checked(read(copy, bytes), copy.id())));
         }
+        var store = cluster.options().store();
         var address =
                 store.isPresent()
                         ? store.get()
-                        : ClusterStore.address(app.stateDirectory(), cluster);
+                        : ClusterStore.address(cluster.app().stateDirectory(), cluster.handle());
         sources.add(attempt(RecoverySource.BACKUP, address.toString(), () -> backups(store)));
-        return sources;
+        var selected = SourceChoice.select(sources, from);
+        if (selected.isEmpty()) {
+            throw noSource(sources, from);
+        }
+        return new Choice(sources, selected, from);
     }
 
-    private List<RecoverySource> on(HostView host) throws IOException, InterruptedException {
-        var owner =
-                host.identity().filter(found -> found.incarnation().equals(state.incarnation()));
-        if (owner.isPresent()) {
-            var member = owner.get().member();
-            return List.of(
-                    host.data() == HostView.Data.PRESENT
-                            ? attempt(
-                                    member,
-                                    host.name(),
-                                    () ->
-                                            checked(
-                                                    member(host, member, Optional.empty()),
-                                                    owner.get().id()))
-                            : RecoverySource.unusable(member, host.name(), "the data is missing"));
-        }
-        var sources = new ArrayList<RecoverySource>();
-        // A member that was removed earlier may have diverged, as after a split brain.
-        for (var data : cluster.hosts().listQuarantined(host.spec())) {
-            if (data.reason().startsWith(QuarantineData.BEFORE_RESTORE)
-                    && data.record() instanceof MemberRecord.Present(var record)
-                    && record.incarnation().equals(state.incarnation())) {
-                sources.add(
-                        attempt(
-                                record.member(),
-                                host.name(),
-                                () ->
-                                        checked(
-                                                member(
-                                                        host,
-                                                        record.member(),
-                                                        Optional.of(data.name())),
-                                                record.memberId())));
-            }
-        }
-        return sources;
+    private OperatorException noSource(List<RecoverySource> sources, Optional<String> from) {
+        var found =
+                sources.stream()
+                        .map(source -> source.name() + ": " + source.problem().orElse("usable"))
+                        .collect(Collectors.joining("; "));
+        return new OperatorException(
+                from.isPresent() ? Failure.BAD_INPUT : Failure.TARGET_UNREACHABLE,
+                ErrorCode.NO_RECOVERY_SOURCE,
+                "%s (%s)"
+                        .formatted(
+                                from.map(name -> "cannot recover from " + name)
+                                        .orElse("no member's data and no backup can be recovered"),
+                                found),
+                "Nothing was changed.",
+                from.isPresent()
+                        ? "run the same command with a usable source, or without --from"
+                        : "quorate backup window -c %1$s  # checks the store, and shows older data\nquorate restore run -c %1$s --latest --in-place  # if there is older data\nquorate restore run -c %1$s --from-file FILE --in-place  # if you have a snapshot file"
+                                .formatted(cluster.handle().name()));
     }
 
     /// Marks a member that the daemon has found to differ. Its data can still be structurally
     /// intact.
     private RecoverySource checked(RecoverySource source, Optional<MemberId> id)
             throws IOException {
-        return DataComparison.file(cluster.state())
+        return DataComparison.file(cluster.handle().state())
                 .readIfValid()
                 .filter(last ->
                         source.problem().isEmpty()
@@ -165,25 +180,23 @@ record RecoverySources(
         }
     }
 
-    private RecoverySource member(HostView host, String member, Optional<String> quarantined)
-            throws IOException, InterruptedException {
-        return read(
-                member,
-                host.name(),
-                host.answered().map(status -> status.dbSize()).orElse(0L),
-                target -> cluster.hosts().copyData(host.spec(), quarantined, target));
-    }
-
     /// @param bytes the size of the database, or 0 if it is unknown
-    private RecoverySource read(String member, String host, long bytes, Copier copier)
+    private RecoverySource read(TargetReport.Copy copy, long bytes)
             throws IOException, InterruptedException {
-        var etcd = binaries.get();
+        var member = copy.member();
+        var host = copy.host();
+        var etcd = cluster.binaries(cluster.version());
         var directory = work.resolve(host, 2 * bytes);
         var file = directory.resolveSibling("%s-on-%s.db".formatted(member, host));
-        try (var _ = progress.task("Reading the data of %s on host %s".formatted(member, host))) {
-            copier.copyTo(
-                    Files.createDirectories(directory.resolve("data"), DurableFiles.OWNER_DIRECTORY)
-                            .resolve("member"));
+        try (var _ =
+                cluster.progress()
+                        .task("Reading the data of %s on host %s".formatted(member, host))) {
+            cluster.target()
+                    .fetch(
+                            copy,
+                            Files.createDirectories(
+                                            directory.resolve("data"), DurableFiles.OWNER_DIRECTORY)
+                                    .resolve("member"));
             var lineage =
                     LineageId.of(
                             new IsolatedEtcd(etcd, directory).snapshotTo(file).clusterId(),
@@ -207,8 +220,8 @@ record RecoverySources(
     }
 
     private RecoverySource backups(Optional<StoreAddress> store) throws IOException {
-        try (var scope = BackupScope.openForReading(app, cluster.name(), store);
-                var _ = progress.task("Reading the backup store")) {
+        try (var scope = BackupScope.openForReading(cluster.app(), cluster.handle().name(), store);
+                var _ = cluster.progress().task("Reading the backup store")) {
             var key = scope.trustedKey().orElseThrow();
             var location = scope.address().toString();
             var catalog = scope.catalog();

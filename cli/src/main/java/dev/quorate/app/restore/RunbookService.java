@@ -11,7 +11,7 @@ import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateStore;
 
@@ -111,7 +111,7 @@ public record RunbookService(AppContext app) {
                         .filter(name -> !name.isEmpty())
                         .toList();
         return names.isEmpty()
-                ? ClusterRegistry.placements(cluster.spec()).stream()
+                ? Placement.initial(cluster.spec()).stream()
                         .map(placement -> placement.member())
                         .toList()
                 : names;

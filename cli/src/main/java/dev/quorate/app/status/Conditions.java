@@ -12,6 +12,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.RestoreSuggestion;
 import dev.quorate.manager.plan.UpgradePath;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -110,7 +112,7 @@ public final class Conditions {
                                     "quorate cluster apply -c %s  # stops them and quarantines their data"
                                             .formatted(spec.name())));
         }
-        rollout(spec, view).ifPresent(conditions::add);
+        rollout(state, spec, view).ifPresent(conditions::add);
         conditions.addAll(recovery.conditions());
         certificates.stream()
                 .min(Comparator.comparing(Usable::notAfter))
@@ -173,7 +175,8 @@ public final class Conditions {
     }
 
     /// Reports an upgrade or a change of flags that has reached only some of the members.
-    private static Optional<Condition> rollout(ClusterSpec spec, ClusterView view) {
+    private static Optional<Condition> rollout(
+            StoredClusterState state, ClusterSpec spec, ClusterView view) throws IOException {
         var running =
                 view.members().stream()
                         .flatMap(member -> member.host().stream())
@@ -185,6 +188,18 @@ public final class Conditions {
                         .filter(version -> !version.equals(spec.version()))
                         .toList();
         if (!other.isEmpty()) {
+            // Only an interrupted downgrade asks for an older version. Otherwise the spec is
+            // outdated.
+            var newest = Collections.max(other);
+            var wanted =
+                    newest.compareTo(spec.version()) > 0
+                                    && state.journal()
+                                            .open()
+                                            .filter(operation ->
+                                                    operation.intent() instanceof Intent.Rollout)
+                                            .isEmpty()
+                            ? newest
+                            : spec.version();
             return Optional.of(
                     Condition.of(
                                     Type.ROLLOUT_INCOMPLETE,
@@ -196,7 +211,7 @@ public final class Conditions {
                                                             "members run"),
                                                     other.getFirst(),
                                                     spec.version()))
-                            .withRemedy(UpgradePath.command(spec.name(), spec.version())));
+                            .withRemedy(UpgradePath.command(spec.name(), wanted)));
         }
         var drifted = running.stream().filter(host -> !host.flagDrift().isEmpty()).count();
         return drifted == 0 || drifted == running.size()

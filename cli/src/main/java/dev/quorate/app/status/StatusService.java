@@ -24,6 +24,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.kubeadm.ControlPlaneReport;
 
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Reports the status of clusters and of the daemon. It changes nothing.
+/// Reports the status of clusters and of the daemon. It changes no cluster, but it updates a record
+/// that the hosts show to be outdated.
 public record StatusService(AppContext app) {
     /// The default time that a member has to respond. With the retry, a dead member costs twice as
     /// much.
@@ -58,6 +60,7 @@ public record StatusService(AppContext app) {
     private ClusterStatus status(Cluster cluster, Duration timeout)
             throws IOException, InterruptedException {
         AppContext.requireNotDestroyed(cluster);
+        ControlPlaneReport.catchUp(cluster, app.stateRoot());
         var indexes = cluster.state().appliedIndexes();
         var view = cluster.observeForStatus(timeout);
         var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
@@ -145,13 +148,16 @@ public record StatusService(AppContext app) {
         // Recording a member ID is bookkeeping, not a repair.
         var repairsNothing =
                 preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
+        var outdated = OutdatedSpec.of(cluster, view).filter(_ -> view.quorum().held());
         return new Diagnosis(
                 stopped,
-                repairsNothing
-                                && preview.end() instanceof Refuse refuse
-                                && refuse.code() != ErrorCode.PAUSED
-                        ? Optional.of(refuse.remedy())
-                        : Optional.empty());
+                outdated.isPresent()
+                        ? outdated.map(Refuse::remedy)
+                        : repairsNothing
+                                        && preview.end() instanceof Refuse refuse
+                                        && refuse.code() != ErrorCode.PAUSED
+                                ? Optional.of(refuse.remedy())
+                                : Optional.empty());
     }
 
     /// Returns the lineage ID. If no member responds, the cluster ID comes from the journal.

@@ -1,9 +1,11 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
@@ -20,10 +22,28 @@ public final class BackupReleaseCommand extends RepositoryCommand {
     @Parameters(paramLabel = "ID", description = ID_HELP)
     private String id = "";
 
+    @Mixin private ConfirmOptions confirm;
+
     @Override
     public Integer call() throws IOException {
         try (var scope = openForWriting()) {
-            var hold = new BackupService(app(), scope).release(id);
+            var service = new BackupService(app(), scope);
+            var backup = service.find(id);
+            if (backup.held()) {
+                terminal()
+                        .note(
+                                "Backup %s (revision %d) may have writes that exist nowhere else. Once it is released, retention can delete it."
+                                        .formatted(backup.id(), backup.revision()));
+            }
+            if (confirm.dryRun) {
+                terminal()
+                        .print(backup, output.format, _ -> terminal().data("Nothing was changed."));
+                return ExitCode.DONE;
+            }
+            if (backup.held()) {
+                terminal().confirm(confirm, "Release backup " + backup.id());
+            }
+            var hold = service.release(id);
             var text =
                     "Backup "
                             + hold.id()

@@ -12,6 +12,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /// Implements `quorate dr recover-quorum`.
@@ -25,6 +26,7 @@ import java.util.Optional;
         },
         footer = {
             "  quorate dr recover-quorum -c prod --dry-run",
+            "  quorate dr recover-quorum -c prod -f new-hosts.yaml",
             "  quorate dr recover-quorum -c prod --from prod-2 --confirm prod",
             "  quorate dr recover-quorum -c prod --override unreachable-hosts --reason 'rack 2 is"
                     + " lost'"
@@ -38,6 +40,12 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                             + " highest revision).")
     private @Nullable String from;
 
+    @Option(
+            names = {"-f", "--file"},
+            paramLabel = "SPEC",
+            description = "Recover onto the hosts or addresses of this spec.")
+    private @Nullable Path file;
+
     @Mixin private InPlaceFlow flow;
 
     @Override
@@ -49,18 +57,19 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                                 app(),
                                 cluster,
                                 new TrustOption(),
+                                file,
                                 caller(),
                                 terminal,
                                 spec.commandLine())) {
             var starter = new QuorumStarter(app(), cluster, terminal);
-            if (flow.change.dryRun) {
+            if (service.mayRestart() && flow.change.dryRun) {
                 var intact = starter.intactMembers();
                 if (!intact.isEmpty()) {
                     terminal.note(
                             "Would first start %s. This plan applies only if that does not restore quorum."
                                     .formatted(String.join(", ", intact)));
                 }
-            } else {
+            } else if (service.mayRestart()) {
                 var started = starter.start(caller(), flow.change.timeouts());
                 if (started.isPresent()) {
                     terminal.print(

@@ -28,6 +28,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,12 +55,13 @@ final class InPlaceFlow {
             AppContext app,
             Cluster cluster,
             TrustOption trust,
+            @Nullable Path specFile,
             Caller caller,
             Terminal terminal,
             CommandLine commandLine)
             throws IOException, InterruptedException {
         var skip = override.reasonFor(ClusterService.UNREACHABLE_HOSTS, commandLine).isPresent();
-        return new InPlaceService(
+        return InPlaceService.open(
                 app,
                 cluster,
                 new InPlaceService.Options(
@@ -67,6 +69,7 @@ final class InPlaceFlow {
                         identity.identities(),
                         trust::of,
                         skip,
+                        Optional.ofNullable(specFile),
                         terminal.arguments(),
                         caller,
                         change.timeouts()),
@@ -97,7 +100,10 @@ final class InPlaceFlow {
                 change,
                 confirm,
                 plan.cluster(),
-                "This stops cluster \"%s\" and replaces its data. The current data is quarantined, not deleted."
+                (plan.resumed() && plan.discards().isEmpty()
+                                ? "This finishes the restore of cluster \"%s\"."
+                                : "This stops cluster \"%s\" and replaces its data. The current"
+                                        + " data is quarantined, not deleted.")
                         .formatted(plan.cluster()));
         var result = service.apply(plan);
         terminal.print(result, output.format, _ -> print(result, terminal));
@@ -145,13 +151,7 @@ final class InPlaceFlow {
                                                                                 " from " + name)
                                                                         .orElse(""),
                                                                 plan.servedRevision()))));
-        plan.discardedRevisions()
-                .ifPresent(count ->
-                        lines.add(
-                                field(
-                                        "Discards",
-                                        Text.count(count, "revision")
-                                                + " written since the last restore")));
+        plan.discards().ifPresent(lost -> lines.add(field("Discards", lost.description())));
         plan.notes().forEach(note -> lines.add(field("Note", note)));
         lines.add(
                 field(
@@ -186,9 +186,12 @@ final class InPlaceFlow {
                                                                 .formatted(
                                                                         result.verifiedMembers(),
                                                                         result.members()),
-                                                Text.count(result.keys(), "key")))
-                        : "warning: the members match each other, but cannot be compared with the"
-                                + " source: the cluster was compacted after the restore");
+                                                Text.count(result.keys().orElseThrow(), "key")))
+                        : result.keys().isEmpty()
+                                ? "warning: the members were not compared with the source"
+                                : "warning: the members match each other, but cannot be compared"
+                                        + " with the source: the cluster was compacted after the"
+                                        + " restore");
         terminal.next(
                 "quorate cluster status -c %1$s\nquorate restore undo -c %1$s  # to return to the state before this command"
                         .formatted(result.cluster()));

@@ -63,7 +63,7 @@ final class RestoreOptions {
             paramLabel = "FILE",
             description =
                     "With --as: the spec of the new cluster. Omitted settings are inherited from"
-                            + " the source.")
+                            + " the source. With --in-place: a spec with other hosts or addresses.")
     private @Nullable Path file;
 
     @Option(
@@ -146,6 +146,10 @@ final class RestoreOptions {
         return target.fromFile != null
                 ? new RestoreTarget.File(target.fromFile.toAbsolutePath().normalize())
                 : target.target(Optional.ofNullable(deletedBefore), now, commandLine);
+    }
+
+    @Nullable Path specFile() {
+        return file;
     }
 
     /// Returns the given options that select the same point again, by their longest name.

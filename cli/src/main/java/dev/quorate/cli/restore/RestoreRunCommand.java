@@ -63,7 +63,6 @@ public final class RestoreRunCommand extends BaseCommand {
                         ? Stream.of(
                                 "--as",
                                 "--local",
-                                "--file",
                                 "--to-file",
                                 "--etcd-version",
                                 "--no-bump",
@@ -89,7 +88,13 @@ public final class RestoreRunCommand extends BaseCommand {
         try (var cluster = app().open(flow.option.required());
                 var service =
                         flow.service(
-                                app(), cluster, trust, caller(), terminal, spec.commandLine())) {
+                                app(),
+                                cluster,
+                                trust,
+                                restore.specFile(),
+                                caller(),
+                                terminal,
+                                spec.commandLine())) {
             return flow.execute(service, service.planRestore(target), terminal);
         }
     }

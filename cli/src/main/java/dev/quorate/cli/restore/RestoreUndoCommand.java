@@ -33,6 +33,7 @@ public final class RestoreUndoCommand extends BaseCommand {
                                 app(),
                                 cluster,
                                 new TrustOption(),
+                                null,
                                 caller(),
                                 terminal,
                                 spec.commandLine())) {

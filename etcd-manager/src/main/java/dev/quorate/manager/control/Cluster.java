@@ -29,7 +29,6 @@ import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
-import dev.quorate.manager.plan.model.RollbackDetector;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -315,7 +314,8 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Observes all hosts and members, and marks rolled-back data as corrupt. A call that times out
-    /// is retried once.
+    /// is retried once. The record is updated if the hosts show that it is outdated, so read it
+    /// afterward.
     public ClusterView observe(Duration deadline) throws IOException, InterruptedException {
         return observe(spec(), deadline);
     }
@@ -338,13 +338,10 @@ public final class Cluster implements AutoCloseable {
         if (external.isPresent()) {
             return observe(external.get(), deadline);
         }
-        // Read the indexes first. Progress recorded during the observation would look like a
-        // rollback.
-        var seen = state.appliedIndexes();
-        return RollbackDetector.markRolledBack(
-                context.observer(spec, true).observe(spec, owner(), deadline, purpose),
-                seen,
-                ConditionTracker.conditions(state));
+        var view = context.observe(spec, deadline, purpose);
+        return state.writable() && ManagedTarget.catchUp(context, spec, view)
+                ? context.observe(spec, deadline, purpose)
+                : view;
     }
 
     private ClusterView observe(ExternalSpec spec, Duration deadline)
@@ -384,6 +381,9 @@ public final class Cluster implements AutoCloseable {
         var view =
                 ClusterContext.withVersion(
                         intent, observer, observer.observe(wanted, owner(), ProbeTimeout.NORMAL));
+        if (state.writable() && ManagedTarget.catchUp(context, wanted, view)) {
+            return preview(intent, wanted);
+        }
         var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
         var steps =
                 intent instanceof Intent.Start ? preview.steps() : preview.steps().subList(0, 0);

@@ -27,6 +27,7 @@ import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.plan.model.RollbackDetector;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
@@ -39,6 +40,7 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +85,7 @@ public record ClusterContext(
 
     ExpectedOwner owner() throws IOException {
         var record = state.record();
-        return new ExpectedOwner(subject.managerUid(), record.uid(), record.superseded());
+        return new ExpectedOwner(subject.managerUid(), record.uid(), record.incarnation());
     }
 
     /// @param retry false for a loop; see [Probes]
@@ -104,6 +106,18 @@ public record ClusterContext(
                 retry);
     }
 
+    /// Observes all hosts and members, and marks rolled-back data as corrupt.
+    ClusterView observe(ClusterSpec spec, Duration deadline, Observer.Purpose purpose)
+            throws IOException, InterruptedException {
+        // Read the indexes first. Progress recorded during the observation would look like a
+        // rollback.
+        var seen = state.appliedIndexes();
+        return RollbackDetector.markRolledBack(
+                observer(spec, true).observe(spec, owner(), deadline, purpose),
+                seen,
+                ConditionTracker.conditions(state));
+    }
+
     /// Adds the cluster version to a view if the intent needs it.
     static ClusterView withVersion(Intent intent, Observer observer, ClusterView view)
             throws InterruptedException {
@@ -120,18 +134,18 @@ public record ClusterContext(
     /// none.
     public Optional<Long> recordedClusterId() {
         try {
+            var record = state.record();
             var recorded = Optional.<Long>empty();
-            var restored = "";
+            // An in-place restore gives the cluster a new ID, and may be missing from the journal.
+            var current = record.inPlace().isEmpty();
             for (var operation : state.journal().operations()) {
-                // An in-place restore gives the cluster a new ID.
                 if (operation.planned()
-                        && operation.intent() instanceof Intent.Restore(var incarnation, var _)
-                        && !incarnation.equals(restored)) {
-                    restored = incarnation;
-                    recorded = Optional.empty();
+                        && operation.intent() instanceof Intent.Restore(var incarnation, var _)) {
+                    current = incarnation.equals(record.incarnation());
                 }
                 for (var entry : operation.entries()) {
-                    if (entry.step().orElse(null) instanceof PlanStep.RecordMemberId step) {
+                    if (current
+                            && entry.step().orElse(null) instanceof PlanStep.RecordMemberId step) {
                         recorded = Optional.of(step.clusterId());
                     }
                 }
@@ -394,7 +408,9 @@ public record ClusterContext(
             var intent = unfinished.get().intent();
             if (intent instanceof Intent.Destroy
                     ? !cancelsDestroy(asked)
-                    : bootstraps(intent) && !(asked instanceof Intent.Destroy)) {
+                    : bootstraps(intent)
+                            && !(asked instanceof Intent.Destroy)
+                            && state.record().state() != State.ACTIVE) {
                 throw unfinished(unfinished.get());
             }
         }
@@ -417,14 +433,19 @@ public record ClusterContext(
     /// it.
     public static Decision.Refuse unfinishedRestore(ClusterRecord record) {
         var last = record.inPlace().orElseThrow();
-        var undo =
-                "\nquorate restore undo -c %s  # or return to the state before it"
-                        .formatted(record.name());
+        var undo = "restore undo -c " + record.name();
+        var undoes =
+                last.request().equals(ClusterRecord.Request.UNDO) || last.command().equals(undo);
         return new Decision.Refuse(
                 ErrorCode.UNFINISHED,
                 "the in-place restore of cluster \"%s\" has not finished".formatted(record.name()),
                 "quorate %s  # resume it%s"
-                        .formatted(last.command(), last.source().isPresent() ? "" : undo));
+                        .formatted(
+                                last.command(),
+                                undoes
+                                        ? ""
+                                        : "\nquorate %s  # or return to the state before it"
+                                                .formatted(undo)));
     }
 
     private OperatorException unfinished(Operation operation) throws IOException {

@@ -138,6 +138,19 @@ public final class ClusterReconciler implements ClusterMonitor {
     public Duration round() throws IOException, InterruptedException {
         watch.check();
         var state = cluster.record().state();
+        if (state == State.RESTORING
+                && interrupted.holder().isEmpty()
+                && ManagedTarget.catchUp(
+                        cluster,
+                        cluster.spec(),
+                        observer(cluster.spec())
+                                .observe(
+                                        cluster.spec(),
+                                        cluster.owner(),
+                                        pollInterval.deadline(),
+                                        Observer.Purpose.MONITOR))) {
+            return Duration.ZERO;
+        }
         if (state != State.ACTIVE) {
             events.outstanding(List.of(), clock.instant());
             events.waiting(
@@ -155,6 +168,9 @@ public final class ClusterReconciler implements ClusterMonitor {
         readJournal();
         var spec = cluster.spec();
         var view = observe(spec, Observer.Purpose.MONITOR);
+        if (ManagedTarget.catchUp(cluster, spec, view)) {
+            return Duration.ZERO;
+        }
         readJournal();
         var result = decide(spec, view);
         var decision = result.next();

@@ -6,7 +6,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.observe.KnownMembers;
-import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -29,7 +28,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +35,6 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Finds the clusters in a state directory, and creates the record and certificates of new ones.
@@ -512,28 +509,5 @@ public final class ClusterRegistry {
                 "cluster \"%s\" already exists".formatted(name),
                 "Nothing was changed.",
                 "quorate cluster list  # then choose another name");
-    }
-
-    /// Places the initial members on the first hosts in the spec, spreading them over zones.
-    public static List<Placement> placements(ClusterSpec spec) {
-        var chosen = new ArrayList<HostSpec>();
-        while (chosen.size() < spec.members()) {
-            chosen.add(
-                    spec.hosts().stream()
-                            .filter(host -> !chosen.contains(host))
-                            .min(
-                                    Comparator.comparingLong(host ->
-                                            chosen.stream()
-                                                    .filter(other ->
-                                                            !host.zone().isEmpty()
-                                                                    && other.zone()
-                                                                            .equals(host.zone()))
-                                                    .count()))
-                            .orElseThrow());
-        }
-        var hosts = spec.hosts().stream().filter(chosen::contains).toList();
-        return IntStream.range(0, hosts.size())
-                .mapToObj(i -> new Placement(hosts.get(i).name(), spec.name() + "-" + (i + 1)))
-                .toList();
     }
 }

@@ -96,6 +96,28 @@ public interface Host {
     /// @throws dev.quorate.OperatorException if the member has data or is running
     void installData(HostSpec host, Path preparedMember) throws IOException;
 
+    /// Transfers restored data while the old member still runs, so that a later [#installData] with
+    /// the same path only renames it.
+    default void stageData(HostSpec host, Path preparedMember) throws IOException {}
+
+    /// Deletes the data that [#stageData] has transferred, if it was not installed.
+    default void discardStaged(HostSpec host) throws IOException {}
+
+    /// Lists the member's quarantined data, oldest first.
+    default List<QuarantinedData> listQuarantined(HostSpec host) throws IOException {
+        return List.of();
+    }
+
+    /// Copies the member's data to this machine. A running member's copy may be inconsistent unless
+    /// it is idle.
+    ///
+    /// @param quarantined the name of the quarantine directory to copy from instead
+    /// @param target becomes the copy of `member`; only its parent exists
+    default void copyData(HostSpec host, Optional<String> quarantined, Path target)
+            throws IOException {
+        throw new IOException("host %s cannot copy its data".formatted(host.name()));
+    }
+
     /// @param binary the absolute path of the executable. Its file name must be `etcd`, because
     ///   member processes are recognized by that name
     /// @param binarySha256 the pinned digest in lowercase hexadecimal, which the guard checks just

@@ -1,5 +1,7 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.Optional;
@@ -11,13 +13,25 @@ import java.util.Optional;
 /// @param incarnation the create or restore that the data belongs to
 /// @param member the member's name
 /// @param id empty until etcd has assigned it
+/// @param recorded the stage in the identity record, which `stage` may override
 public record DataOwner(
         boolean ours,
         String owner,
         String incarnation,
         String member,
         Optional<MemberId> id,
-        Stage stage) {
+        Stage stage,
+        Stage recorded) {
+    public DataOwner(
+            boolean ours,
+            String owner,
+            String incarnation,
+            String member,
+            Optional<MemberId> id,
+            Stage stage) {
+        this(ours, owner, incarnation, member, id, stage, stage);
+    }
+
     /// @param owner a description of the owner, or the reason why it is unknown
     static DataOwner foreign(String owner) {
         return new DataOwner(false, owner, "", "", Optional.empty(), Stage.JOINED);
@@ -31,7 +45,22 @@ public record DataOwner(
                 incarnation,
                 member,
                 id,
-                Stage.SUPERSEDED);
+                Stage.SUPERSEDED,
+                recorded);
+    }
+
+    /// Returns this owner as it appears to another incarnation of its cluster.
+    DataOwner besides(String current) {
+        return Incarnations.ORDER.compare(incarnation, current) < 0
+                ? asSuperseded()
+                : new DataOwner(
+                        false,
+                        "member %s from a later restore".formatted(member),
+                        incarnation,
+                        member,
+                        id,
+                        Stage.LATER,
+                        recorded);
     }
 
     DataOwner as(MemberId another) {
@@ -59,6 +88,17 @@ public record DataOwner(
         /// elsewhere.
         MISPLACED,
         /// An in-place restore has replaced this member. It no longer counts as ours.
-        SUPERSEDED
+        SUPERSEDED,
+        /// The member is from an in-place restore that the manager's state does not know yet.
+        LATER;
+
+        public static Stage of(IdentityRecord.State state) {
+            return switch (state) {
+                case PERMITTED -> PERMITTED;
+                case PLACED -> PLACED;
+                case STARTED -> STARTED;
+                case JOINED -> JOINED;
+            };
+        }
     }
 }

@@ -160,6 +160,11 @@ public record HostView(
         return identity.filter(owner -> owner.stage() == DataOwner.Stage.SUPERSEDED).isPresent();
     }
 
+    /// Returns whether the host has a member of an in-place restore that the manager does not know.
+    public boolean fromLaterRestore() {
+        return identity.filter(owner -> owner.stage() == DataOwner.Stage.LATER).isPresent();
+    }
+
     /// Returns whether the host has a current or a superseded member of this cluster.
     public boolean owned() {
         return superseded() || identity.filter(DataOwner::ours).isPresent();

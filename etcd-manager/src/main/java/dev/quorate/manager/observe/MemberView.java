@@ -127,7 +127,7 @@ public record MemberView(
                                     case PERMITTED, PLACED -> false;
                                     case STARTED -> !at.running();
                                     case JOINED -> true;
-                                    case MISPLACED, SUPERSEDED -> false;
+                                    case MISPLACED, SUPERSEDED, LATER -> false;
                                 })
                         .orElse(true);
         return none && expected;

@@ -82,8 +82,8 @@ public final class Observer {
     /// for the member of a host whose disk hangs.
     private volatile Optional<Long> clusterId = Optional.empty();
 
-    /// The superseded incarnations when [#clusterId] was found. A restore changes both.
-    private volatile List<String> superseded = List.of();
+    /// The incarnation when [#clusterId] was found. A restore changes both.
+    private volatile String incarnation = "";
 
     private final Supplier<Optional<Long>> recordedClusterId;
     private final ServerInspections inspections = new ServerInspections();
@@ -148,23 +148,19 @@ public final class Observer {
     public ClusterView observe(
             ClusterSpec spec, ExpectedOwner owner, Duration deadline, Purpose purpose)
             throws InterruptedException {
-        if (!superseded.equals(owner.superseded())) {
-            superseded = owner.superseded();
+        if (!incarnation.equals(owner.incarnation())) {
+            incarnation = owner.incarnation();
             clusterId = Optional.empty();
         }
         var seen = fanOut.map(spec.hosts(), host -> observeHost(host, owner, deadline, purpose));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
-        var allRead = seen.stream().allMatch(observeHost -> observeHost.host().reachable());
-        if (!allRead && clusterId.isEmpty() && !spec.hosts().stream().allMatch(HostSpec::local)) {
+        if (clusterId.isEmpty()
+                && seen.stream().anyMatch(at -> !at.host().reachable() || !at.host().owned())) {
             clusterId = recordedClusterId.get();
         }
-        var looks =
-                seen.stream()
-                        .map(observeHost ->
-                                observeHost.with(checkClusterId(observeHost.host(), allRead)))
-                        .toList();
+        var looks = seen.stream().map(at -> at.with(checkClusterId(at.host()))).toList();
         var membership = membership(looks.stream().map(Inspection::host).toList(), deadline);
         var resolved = new IdentityConflicts(looks, membership).resolved();
         var peerUrls =
@@ -240,10 +236,8 @@ public final class Observer {
     }
 
     /// Checks which cluster a responding etcd belongs to. A host without a record, such as a spare,
-    /// relies on the other hosts' records. If those are unreachable, the response is discarded.
-    ///
-    /// @param allRead whether all hosts were inspected
-    private HostView checkClusterId(HostView at, boolean allRead) {
+    /// relies on the other hosts' records or the journal. Without those, the response is discarded.
+    private HostView checkClusterId(HostView at) {
         var ours = clusterId;
         if (at.answered().isEmpty()) {
             return at;
@@ -254,7 +248,7 @@ public final class Observer {
                     ? at
                     : at.withProbe(new ForeignCluster(cluster, ours.get()));
         }
-        return allRead || at.identity().filter(DataOwner::ours).isPresent()
+        return at.identity().filter(DataOwner::ours).isPresent()
                 ? at
                 : at.withProbe(ProbeResult.unidentified());
     }
@@ -347,7 +341,7 @@ public final class Observer {
                                 Optional.empty(),
                                 probeUninspected(host, probe)));
             }
-            if (facts.get().identity().filter(owner::supersedes).isPresent()) {
+            if (facts.get().identity().filter(owner::ownsAsOther).isPresent()) {
                 // Such members may have a quorum of their own, which must not pass for the
                 // cluster's.
                 return new Inspection(
@@ -355,7 +349,7 @@ public final class Observer {
                                 host,
                                 owner,
                                 facts.get(),
-                                new NoResponse("the member is from before the restore")));
+                                new NoResponse("the member has other data than the cluster")));
             }
             var expected = facts.get().identity().flatMap(IdentityRecord::clusterId);
             facts.get()
@@ -567,8 +561,8 @@ public final class Observer {
             case MemberRecord.Absent _ -> Optional.empty();
             case MemberRecord.Present(var found) ->
                     Optional.of(
-                            owner.supersedes(found)
-                                    ? identity(owner, found).asSuperseded()
+                            owner.ownsAsOther(found)
+                                    ? identity(owner, found).besides(owner.incarnation())
                                     : identity(owner, found));
             case MemberRecord.Corrupt(var problem) ->
                     Optional.of(DataOwner.foreign("an unreadable identity record: " + problem));
@@ -581,11 +575,8 @@ public final class Observer {
     }
 
     private static DataOwner identity(ExpectedOwner owner, IdentityRecord found) {
-        var ours =
-                found.managerUid().equals(owner.managerUid())
-                        && found.clusterUid().equals(owner.clusterUid());
         return new DataOwner(
-                ours,
+                owner.owns(found),
                 "member "
                         + found.member()
                         + " of cluster "
@@ -596,12 +587,7 @@ public final class Observer {
                 found.incarnation(),
                 found.member(),
                 found.memberId(),
-                switch (found.state()) {
-                    case PERMITTED -> Stage.PERMITTED;
-                    case PLACED -> Stage.PLACED;
-                    case STARTED -> Stage.STARTED;
-                    case JOINED -> Stage.JOINED;
-                });
+                Stage.of(found.state()));
     }
 
     /// Fetches the member list, preferably from a member that serves linearizable reads. Otherwise

@@ -58,6 +58,9 @@ final class BootstrapPlanner {
         if (fence.isPresent()) {
             return fence.get();
         }
+        if (placements.isEmpty()) {
+            return new Converged("the old members are stopped");
+        }
         for (var placement : placements) {
             var obstacle = obstacle(placement);
             if (obstacle.isPresent()) {
@@ -257,12 +260,13 @@ final class BootstrapPlanner {
                 .toList();
     }
 
-    /// Returns whether all initial members serve linearizable reads in the same cluster, and the
+    /// Returns whether all initial members serve linearizable reads in the same cluster, and a new
     /// cluster has no other members.
     private boolean assembled() {
         var view = context.view();
         var list = view.membership().filter(seen -> seen.confirmed());
-        if (list.isEmpty() || list.get().members().size() != placements.size()) {
+        // A resumed restore leaves out the members that were lost after the start.
+        if (list.isEmpty() || (!restored && list.get().members().size() != placements.size())) {
             return false;
         }
         var clusterId = list.get().clusterId();

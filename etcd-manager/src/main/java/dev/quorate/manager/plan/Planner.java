@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
@@ -42,6 +44,15 @@ public final class Planner {
             ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
         if (history.open().isEmpty()) {
             return PlanResult.only(new Converged("no operation is in progress"));
+        }
+        if (view.hosts().stream().anyMatch(HostView::fromLaterRestore)) {
+            return PlanResult.only(
+                    new Decision.Refuse(
+                            ErrorCode.CONFLICT,
+                            "the hosts have data from an in-place restore that this state does not"
+                                    + " know",
+                            "quorate cluster status -c %s  # updates the state, if you may write to it"
+                                    .formatted(spec.name())));
         }
         var seen =
                 RollbackDetector.markRolledBack(

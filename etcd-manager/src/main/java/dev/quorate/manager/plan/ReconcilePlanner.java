@@ -68,10 +68,15 @@ record ReconcilePlanner(PlanContext context) {
                 .map(host -> context.resume(host, "the member is down and its data is intact"));
     }
 
+    /// A restored member that was left out of its restore can start too, because it has its data.
     static boolean joinedOrStarted(HostView host) {
         return host.identity()
-                .map(record -> record.stage() == Stage.JOINED || record.stage() == Stage.STARTED)
-                .orElse(false);
+                .map(DataOwner::stage)
+                .filter(stage ->
+                        stage == Stage.JOINED
+                                || stage == Stage.STARTED
+                                || (stage == Stage.PLACED && host.data() == HostView.Data.PRESENT))
+                .isPresent();
     }
 
     /// Returns whether the operation removes this host's member, which then must not be started.

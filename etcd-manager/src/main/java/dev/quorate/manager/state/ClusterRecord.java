@@ -1,5 +1,6 @@
 package dev.quorate.manager.state;
 
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 
 import java.time.Instant;
@@ -26,30 +27,41 @@ public record ClusterRecord(
         Optional<InPlace> inPlace) {
     public static final int FORMAT = 1;
 
-    /// The latest in-place restore, with everything needed to resume or undo it.
+    /// The latest replacement of the cluster's data, as it was asked for. Its progress is observed.
     ///
-    /// @param request identifies the source, so that the same request resumes the restore
-    /// @param command the command line after `quorate`
-    /// @param revision the revision that was restored
-    /// @param served the first revision of the restored cluster
-    /// @param superseded all earlier incarnations. They are listed because an unknown incarnation
-    ///   may be newer than this record, if the state directory was recovered from a copy.
+    /// @param command the command line after `quorate` that resumes it
+    /// @param revision the revision that was restored; 0 if it is unknown
+    /// @param served the first revision of the restored cluster; 0 if it is unknown
     /// @param previous the state that an undo returns to
-    /// @param source for an undo, the state that it restores
-    /// @param held the backups that were saved by this restore, or by unfinished ones before it
-    /// @param expired the backups whose holds are released when this restore finishes
+    /// @param source for an undo or a quorum recovery, the state that it restores
     public record InPlace(
             Instant at,
-            String request,
+            Request request,
             String command,
             List<Placement> placements,
             long revision,
             long served,
-            List<String> superseded,
             Previous previous,
-            Optional<Previous> source,
-            List<String> held,
-            List<String> expired) {}
+            Optional<Previous> source) {}
+
+    /// What an operator asked for. An equal request resumes an unfinished replacement.
+    ///
+    /// @param arguments the point to restore, the source or the spec file, as far as they were
+    ///   given
+    public record Request(Kind kind, String arguments) {
+        public static final Request UNDO = new Request(Kind.UNDO, "");
+        public static final Request RECOVERY = new Request(Kind.RECOVERY, "");
+
+        /// The request of a replacement that was found on the hosts.
+        public static final Request UNKNOWN = new Request(Kind.RESTORE, "");
+
+        /// The commands that replace a cluster's data.
+        public enum Kind {
+            RESTORE,
+            UNDO,
+            RECOVERY
+        }
+    }
 
     /// The state of a cluster before an in-place restore.
     ///
@@ -112,8 +124,8 @@ public record ClusterRecord(
                 Optional.of(restore));
     }
 
-    /// Returns the incarnations whose members must not run.
-    public List<String> superseded() {
-        return inPlace.map(InPlace::superseded).orElse(List.of());
+    /// Returns the incarnation and the members of the latest in-place restore.
+    public Intent.Restore restore() {
+        return new Intent.Restore(incarnation, inPlace.orElseThrow().placements());
     }
 }

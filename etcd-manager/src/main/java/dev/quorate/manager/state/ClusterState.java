@@ -17,6 +17,12 @@ public interface ClusterState {
 
     void write(ClusterRecord record) throws IOException;
 
+    /// Returns whether this machine has the snapshot of an in-place restore. It is deleted once the
+    /// restore has finished.
+    default boolean hasSnapshot(String incarnation) throws IOException {
+        return false;
+    }
+
     Journal journal() throws IOException;
 
     LockManager locks() throws IOException;

@@ -9,6 +9,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -102,7 +103,7 @@ class ClusterContextTest {
     void interruptedBootstrapResumesAndBlocksOtherOperations(@TempDir Path directory)
             throws Exception {
         var spec = spec(directory);
-        var create = request(new Intent.Create("c-1", ClusterRegistry.placements(spec)));
+        var create = request(new Intent.Create("c-1", Placement.initial(spec)));
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
                 var lock = cluster.lock(Role.OPERATION, "create", "ann")) {

@@ -45,7 +45,7 @@ import java.util.concurrent.ConcurrentHashMap;
 class ObserverTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Duration LIFE = Duration.ofDays(1);
-    private static final ExpectedOwner OWNER = new ExpectedOwner("manager-1", "uid-1");
+    private static final ExpectedOwner OWNER = new ExpectedOwner("manager-1", "uid-1", "c-1");
 
     @TempDir private Path directory;
     private ClusterSpec spec;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
+import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
@@ -81,8 +83,16 @@ class SplitDetectionTest {
     private Membership membership(Etcd etcd) throws InterruptedException {
         var hosts = new LocalHost(directory.resolve("home"), InstantSource.system());
         return new Observer(
-                        etcd, hosts, InstantSource.system(), FanOut.threads(3), (_, _) -> List.of())
-                .observe(spec, new ExpectedOwner("manager-1", "uid-1"), Duration.ofSeconds(10))
+                        new Probes(etcd, false),
+                        hosts,
+                        InstantSource.system(),
+                        FanOut.threads(3),
+                        (_, _) -> List.of(),
+                        () -> Optional.of(1L))
+                .observe(
+                        spec,
+                        new ExpectedOwner("manager-1", "uid-1", "c-1"),
+                        Duration.ofSeconds(10))
                 .membership()
                 .orElseThrow();
     }

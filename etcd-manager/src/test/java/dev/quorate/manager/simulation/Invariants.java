@@ -16,6 +16,7 @@ final class Invariants {
     private final MembershipInvariants membership;
     private final DataInvariants data;
     private boolean disabled;
+    private boolean replacements;
 
     Invariants(World world) {
         operations = new OperationInvariants(world);
@@ -26,6 +27,12 @@ final class Invariants {
     /// Disables the checks, for runs without a manager.
     void disable() {
         disabled = true;
+    }
+
+    /// Disables the checks that assume one incarnation. [ReplacementSimulationTest] accounts for
+    /// the writes instead.
+    void allowReplacements() {
+        replacements = true;
     }
 
     /// Returns the lock epoch of the last journaled membership change.
@@ -65,7 +72,7 @@ final class Invariants {
 
     /// Called when a leader has quorum.
     void committed(Member leader) {
-        if (!disabled) {
+        if (!disabled && !replacements) {
             data.committed(leader);
         }
     }
@@ -100,7 +107,7 @@ final class Invariants {
 
     void journaled(SimulatedProcess program, String operation, JournalEntry entry) {
         operations.journaled(program, operation, entry);
-        if (!entry.voters().isEmpty() && operations.clears(operation)) {
+        if (!replacements && !entry.voters().isEmpty() && operations.clears(operation)) {
             membership.fenced(program);
         }
     }
@@ -139,21 +146,21 @@ final class Invariants {
 
     /// Called before a member is stopped.
     void stopping(SimulatedProcess program, Machine machine) {
-        if (!disabled) {
+        if (!disabled && !replacements) {
             membership.stopping(program, machine);
         }
     }
 
     /// Called before data is quarantined.
     void beforeQuarantine(SimulatedProcess program, Machine machine) {
-        if (!disabled) {
+        if (!disabled && !replacements) {
             data.beforeQuarantine(program, machine);
         }
     }
 
     /// Called before an identity record is written.
     void beforeRecordWrite(SimulatedProcess program, Machine machine, IdentityRecord identity) {
-        if (!disabled) {
+        if (!disabled && !replacements) {
             data.beforeRecordWrite(program, machine, identity);
         }
     }

@@ -31,7 +31,7 @@ final class Machine {
     private final World world;
     private final int index;
     private final HostSpec spec;
-    private final List<DataDir> quarantined = new ArrayList<>();
+    private final List<Quarantined> quarantined = new ArrayList<>();
     private @Nullable IdentityRecord record;
     private @Nullable DataDir data;
     private @Nullable DataDir unmounted;
@@ -55,6 +55,9 @@ final class Machine {
     private long inspectedAt;
     private boolean lost;
     private long maintainedSince = Long.MAX_VALUE;
+
+    /// The content of a quarantine directory.
+    record Quarantined(Optional<DataDir> data, Optional<IdentityRecord> record, String reason) {}
 
     Machine(World world, int index, HostSpec spec) {
         this.world = world;
@@ -127,7 +130,7 @@ final class Machine {
         return Optional.ofNullable(data);
     }
 
-    List<DataDir> quarantined() {
+    List<Quarantined> quarantined() {
         return quarantined;
     }
 
@@ -295,10 +298,11 @@ final class Machine {
         if (!underneath) {
             kill();
         }
-        if (data != null) {
+        // A restored member that has never started has nothing to forget.
+        if (data != null && (record == null || record.state() != IdentityRecord.State.PLACED)) {
             world.taint(data, "its data was deleted");
-            data = null;
         }
+        data = null;
     }
 
     void corrupt() {
@@ -350,14 +354,17 @@ final class Machine {
         }
     }
 
-    Optional<DataDir> quarantine() {
-        var gone = data;
-        if (gone != null) {
-            quarantined.add(gone);
-        }
+    void quarantine(String reason) {
+        quarantined.add(new Quarantined(data(), record(), reason));
         data = null;
         record = null;
-        return Optional.ofNullable(gone);
+    }
+
+    /// Replaces the host with an empty one.
+    void reinstall() {
+        wipe(false);
+        record = null;
+        quarantined.clear();
     }
 
     /// @param since the start of maintenance in virtual nanoseconds; [Long#MAX_VALUE] ends it

@@ -56,6 +56,11 @@ record ModelClusterState(World world, SimulatedProcess program, ModelStateDirect
     }
 
     @Override
+    public boolean hasSnapshot(String incarnation) {
+        return state.snapshots().containsKey(incarnation);
+    }
+
+    @Override
     public Journal journal() {
         return new Journal(
                 new Journal.JournalStorage() {

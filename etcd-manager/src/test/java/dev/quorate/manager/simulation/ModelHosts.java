@@ -4,10 +4,13 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.Host;
+import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.IdentityRecord.State;
 import dev.quorate.manager.host.MemberFailure.Cause;
+import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.HostPath;
 
@@ -15,6 +18,9 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /// The host access of one simulated process, including each host's start guard.
@@ -216,7 +222,7 @@ final class ModelHosts implements Host {
                     world.invariants().beforeQuarantine(program, machine);
                     world.log("%s: quarantined the data on %s", program.name(), host.name());
                     var had = machine.record().isPresent() || machine.data().isPresent();
-                    machine.quarantine();
+                    machine.quarantine(reason);
                     return had
                             ? Optional.of(host.dataDir().resolve("quarantine"))
                             : Optional.empty();
@@ -224,8 +230,43 @@ final class ModelHosts implements Host {
     }
 
     @Override
-    public void installData(HostSpec host, Path preparedMember) {
-        throw new UnsupportedOperationException("restores are not modeled");
+    public void installData(HostSpec host, Path preparedMember) throws IOException {
+        var _ =
+                effect(
+                        "install data on " + host.name(),
+                        host,
+                        machine -> {
+                            if (machine.data().isPresent()) {
+                                throw refused(ErrorCode.DATA_PRESENT, machine);
+                            }
+                            machine.place(
+                                    Objects.requireNonNull(
+                                            world.prepared().remove(preparedMember)));
+                            return machine;
+                        });
+    }
+
+    @Override
+    public void stageData(HostSpec host, Path preparedMember) throws IOException {
+        var _ = effect("stage data on " + host.name(), host, machine -> machine);
+    }
+
+    /// The name of a quarantine directory is its index.
+    @Override
+    public List<QuarantinedData> listQuarantined(HostSpec host) throws IOException {
+        var list = new ArrayList<QuarantinedData>();
+        for (var each : reach(host).quarantined()) {
+            list.add(
+                    new QuarantinedData(
+                            host.dataDir().resolve(Integer.toString(list.size())),
+                            0,
+                            world.wall(),
+                            each.reason(),
+                            each.record()
+                                    .<MemberRecord>map(MemberRecord.Present::new)
+                                    .orElseGet(MemberRecord.Absent::new)));
+        }
+        return list;
     }
 
     /// Transfers leadership to the first eligible voter, as etcd does on SIGTERM.

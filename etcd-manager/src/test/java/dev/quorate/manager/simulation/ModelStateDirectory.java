@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +29,7 @@ final class ModelStateDirectory {
     private final TreeMap<String, List<JournalEntry>> journal = new TreeMap<>();
     private final EnumMap<Role, ModelLocks.Slot> slots = new EnumMap<>(Role.class);
     private final List<ClusterEvent> events = new ArrayList<>();
+    private final Map<String, ModelSource.Snapshot> snapshots = new HashMap<>();
     private ClusterSpec spec;
     private ClusterRecord record;
     private Map<MemberId, Long> indexes = Map.of();
@@ -130,7 +132,7 @@ final class ModelStateDirectory {
     /// Saves a copy of the state directory, if the cluster is bootstrapped.
     void saveCopy() {
         if (record.state() == ClusterRecord.State.ACTIVE) {
-            copy = new Copy(operations(), spec, requestedMembers, indexes, conditions, suspensions);
+            copy = copy();
         }
     }
 
@@ -139,9 +141,17 @@ final class ModelStateDirectory {
     /// @return false if there is no copy
     boolean rollBack() {
         var old = copy;
-        if (old == null) {
-            return false;
+        if (old != null) {
+            restore(old);
         }
+        return old != null;
+    }
+
+    private Copy copy() {
+        return new Copy(operations(), spec, requestedMembers, indexes, conditions, suspensions);
+    }
+
+    private void restore(Copy old) {
         journal.clear();
         old.journal().forEach(each -> journal.put(each.id(), new ArrayList<>(each.entries())));
         version++;
@@ -150,7 +160,30 @@ final class ModelStateDirectory {
         indexes = old.indexes();
         conditions = old.conditions();
         suspensions = old.suspensions();
-        return true;
+    }
+
+    /// Returns the snapshots that in-place restores have kept, by incarnation.
+    Map<String, ModelSource.Snapshot> snapshots() {
+        return snapshots;
+    }
+
+    /// Returns an action that rolls everything back to now, including the record.
+    ///
+    /// @param whole false for an escrow, which has no snapshots and no journal
+    Runnable checkpoint(boolean whole) {
+        var old = copy();
+        var oldRecord = record;
+        var kept = Map.copyOf(snapshots);
+        return () -> {
+            restore(old);
+            record = oldRecord;
+            snapshots.clear();
+            if (whole) {
+                snapshots.putAll(kept);
+            } else {
+                loseJournal();
+            }
+        };
     }
 
     void loseObservations() {

@@ -13,6 +13,7 @@ import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -178,7 +179,7 @@ public final class DrillRunner {
                                 new Cluster.Request(
                                         new Intent.Restore(
                                                 cluster.record().incarnation(),
-                                                ClusterRegistry.placements(cluster.spec())),
+                                                Placement.initial(cluster.spec())),
                                         command,
                                         settings.user(),
                                         settings.timeout()),

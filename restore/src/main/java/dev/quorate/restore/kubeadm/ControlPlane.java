@@ -16,7 +16,6 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.ClusterRecord;
 
 import java.io.IOException;
 import java.net.URI;
@@ -30,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// The nodes of a kubeadm cluster with stacked etcd, as their manifests describe them. Reading them
 /// does not need etcd.
@@ -49,22 +47,10 @@ public record ControlPlane(List<Node> nodes) {
             return shell.host().address().equals(address)
                     || etcd.peerUrl().contains("//" + address + ":");
         }
-
-        /// Returns the incarnation of the member's data, or an empty string if there is no data.
-        public String incarnation(ClusterRecord record) throws IOException, InterruptedException {
-            return shell.incarnation(etcd.dataDir(), known(record));
-        }
     }
 
-    /// Returns the cluster's incarnations in the form that [KubeadmNode] takes.
-    public static String known(ClusterRecord record) {
-        var unmarked =
-                record.state() == ClusterRecord.State.RESTORING
-                        ? record.inPlace().orElseThrow().previous().incarnation()
-                        : record.incarnation();
-        return Stream.concat(
-                        Stream.of(unmarked, record.incarnation()), record.superseded().stream())
-                .collect(Collectors.joining(" "));
+    Node node(String name) {
+        return nodes.stream().filter(node -> node.name().equals(name)).findFirst().orElseThrow();
     }
 
     /// Reads the manifests of every node in the spec.
@@ -272,25 +258,5 @@ public record ControlPlane(List<Node> nodes) {
         return nodes.stream()
                 .map(node -> node.etcd().member() + "=" + node.etcd().peerUrl())
                 .collect(Collectors.joining(","));
-    }
-
-    /// Returns whether the data of an incarnation is still in place on any node.
-    public boolean uses(String incarnation, ClusterRecord record)
-            throws IOException, InterruptedException {
-        return incarnations(record).contains(incarnation);
-    }
-
-    /// Returns whether every node has the data of the record's incarnation.
-    public boolean installed(ClusterRecord record) throws IOException, InterruptedException {
-        return incarnations(record).stream().allMatch(record.incarnation()::equals);
-    }
-
-    private List<String> incarnations(ClusterRecord record)
-            throws IOException, InterruptedException {
-        var found = new ArrayList<String>();
-        for (var node : nodes) {
-            found.add(node.incarnation(record));
-        }
-        return found;
     }
 }

@@ -12,6 +12,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord;
 
 import org.jspecify.annotations.Nullable;
 
@@ -61,8 +62,9 @@ public record RestoreVerifier(
                                                 .formatted(cluster.name()),
                                         null))
                         .clusterId();
+        var inPlace = cluster.record().state() == ClusterRecord.State.RESTORING;
         int expected =
-                cluster.isExternal()
+                inPlace
                         ? cluster.record().inPlace().orElseThrow().placements().size()
                         : cluster.spec().members();
         check(
@@ -70,10 +72,11 @@ public record RestoreVerifier(
                 cluster,
                 "found %s, expected %d"
                         .formatted(Text.count(view.voters().size(), "voter"), expected));
-        // Some members of an external cluster may be unreachable from this machine.
+        // A member of an external cluster may be unreachable from this machine, and any member may
+        // have been lost before a restore was resumed.
         var members =
                 view.voters().stream()
-                        .filter(voter -> !cluster.isExternal() || voter.answered().isPresent())
+                        .filter(voter -> !inPlace || voter.answered().isPresent())
                         .toList();
         if (members.isEmpty()) {
             throw unanswered(

@@ -23,8 +23,7 @@ import java.util.TreeMap;
 /// Reads and changes the static pods and etcd's data on a kubeadm control plane node, by running
 /// the functions of `kubeadm.sh`. Every call can be repeated.
 ///
-/// `data` is etcd's data directory on the node. `known` lists the cluster's incarnations, separated
-/// by spaces. The first is that of data which was not restored as one of them.
+/// `data` is etcd's data directory on the node.
 public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     /// The directory from which the kubelet runs static pods.
     public static final String MANIFESTS = "/etc/kubernetes/manifests";
@@ -50,9 +49,29 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
         return new String(Base64.getDecoder().decode(base64), UTF_8);
     }
 
-    /// Returns the incarnation of the member's data, or an empty string if there is no data.
-    public String incarnation(String data, String known) throws IOException, InterruptedException {
-        return call("inspect " + data, "incarnation", data, known);
+    /// What runs on the node, and the copies of etcd's data.
+    ///
+    /// @param etcdEnabled whether the kubelet has etcd's manifest
+    /// @param running whether any component runs or has its manifest
+    public record Facts(boolean etcdEnabled, boolean running, List<Directory> directories) {}
+
+    /// A directory that contains `member`.
+    ///
+    /// @param name `.` for the data directory itself, or else a directory in it
+    /// @param mark the incarnation that the data was restored as, or `-`
+    /// @param progress `started`, `finished` or `-`
+    public record Directory(String name, String mark, String progress) {}
+
+    public Facts facts(String data, String peerUrls) throws IOException, InterruptedException {
+        var lines = call("inspect " + data, "facts", data, peerUrls).lines().toList();
+        return new Facts(
+                lines.contains("enabled"),
+                lines.contains("running"),
+                lines.stream()
+                        .map(line -> line.split(" ", -1))
+                        .filter(fields -> fields.length == 3)
+                        .map(fields -> new Directory(fields[0], fields[1], fields[2]))
+                        .toList());
     }
 
     public String read(String file) throws IOException, InterruptedException {
@@ -75,11 +94,6 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
                 Optional.empty());
     }
 
-    public boolean isStaged(String data, String incarnation)
-            throws IOException, InterruptedException {
-        return !call("inspect " + data, "is_staged", data, incarnation).isEmpty();
-    }
-
     public void discardStaged(String data) throws IOException, InterruptedException {
         call("delete unused restored data", "discard", data);
     }
@@ -95,14 +109,16 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     }
 
     /// Quarantines the member's data and puts the staged data in its place.
-    public void swap(String data, String incarnation, String known)
+    ///
+    /// @param old the incarnation of the member's data, which names the quarantine directory
+    public void swap(String data, String incarnation, String old)
             throws IOException, InterruptedException {
-        call("install the restored data", "swap", data, incarnation, known);
+        call("install the restored data", "swap", data, incarnation, old);
     }
 
     /// Gives the kubelet this manifest for etcd, and does not wait.
-    public void startEtcd(String manifest) throws IOException, InterruptedException {
-        call("start etcd", "start_etcd", manifest);
+    public void startEtcd(String data, String manifest) throws IOException, InterruptedException {
+        call("start etcd", "start_etcd", data, manifest);
     }
 
     /// Gives the kubelet the other manifests, and does not wait.
@@ -110,17 +126,21 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
         call("start the API server", "start_api");
     }
 
+    /// Marks the member's data as that of a finished restore.
+    public void finish(String data) throws IOException, InterruptedException {
+        call("finish the restore", "progress", data, "finished");
+    }
+
     /// Returns why the API server's `/readyz` fails, or an empty string.
     public String readiness() throws IOException, InterruptedException {
         return call("probe the API server", "readiness");
     }
 
-    /// Downloads the `member` directory of an incarnation, whether in use or quarantined.
-    public void copyData(String data, String incarnation, String known, Path target)
-            throws IOException, InterruptedException {
+    /// Downloads the `member` directory in a data or quarantine directory.
+    public void copyData(String data, Path target) throws IOException, InterruptedException {
         var archive = target.resolveSibling(target.getFileName() + ".tar.gz");
         try {
-            var call = List.of("copy_data", data, incarnation, known);
+            var call = List.of("copy_data", data);
             run("copy the data", call, _ -> {}, COPY_MAX, Optional.of(archive));
             Download.unpack(archive, target);
         } finally {

@@ -4,10 +4,15 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 
 import dev.quorate.certs.CaRotation;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /// A request from an operator or the daemon. It carries the arguments that neither the spec nor
 /// observation can provide.
@@ -169,5 +174,30 @@ public sealed interface Intent {
     }
 
     /// Assigns a member to a host.
-    record Placement(String host, String member) {}
+    record Placement(String host, String member) {
+        /// Places the initial members on the first hosts in the spec, spreading them over zones.
+        public static List<Placement> initial(ClusterSpec spec) {
+            var chosen = new ArrayList<HostSpec>();
+            while (chosen.size() < spec.members()) {
+                chosen.add(
+                        spec.hosts().stream()
+                                .filter(host -> !chosen.contains(host))
+                                .min(
+                                        Comparator.comparingLong(host ->
+                                                chosen.stream()
+                                                        .filter(other ->
+                                                                !host.zone().isEmpty()
+                                                                        && other.zone()
+                                                                                .equals(
+                                                                                        host
+                                                                                                .zone()))
+                                                        .count()))
+                                .orElseThrow());
+            }
+            var hosts = spec.hosts().stream().filter(chosen::contains).toList();
+            return IntStream.range(0, hosts.size())
+                    .mapToObj(i -> new Placement(hosts.get(i).name(), spec.name() + "-" + (i + 1)))
+                    .toList();
+        }
+    }
 }

@@ -277,6 +277,16 @@ public final class StoredClusterState implements ClusterState {
         return DurableFiles.directoryOfOwner(directory.resolve("scratch"));
     }
 
+    /// Returns the file that an in-place restore installs.
+    public Path snapshot(String incarnation) {
+        return directory.resolve("scratch").resolve(incarnation + ".db");
+    }
+
+    @Override
+    public boolean hasSnapshot(String incarnation) {
+        return Files.exists(snapshot(incarnation));
+    }
+
     @Override
     public ClusterRecord record() throws IOException {
         return recordFile().require();

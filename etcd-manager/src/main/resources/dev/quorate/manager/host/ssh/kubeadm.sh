@@ -35,15 +35,32 @@ read_file() {
     head -c 1000000 "$1"
 }
 
-# incarnation DATA KNOWN. Prints the incarnation that the member's data belongs to. Only restored data is marked, and
-# data without a known mark belongs to the first incarnation in the list.
-incarnation() {
-    [ -d "$1/member" ] || return 0
-    mark=$(cat "$1/member/quorate-incarnation" 2>/dev/null) || mark=
-    case " $2 " in
-        *" $mark "*) echo "$mark" ;;
-        *) echo "${2%% *}" ;;
-    esac
+# mark FILE. Prints a mark that Quorate has left in a member directory, or a hyphen.
+mark() {
+    found=$(head -c 200 "$1" 2>/dev/null | tr -cd 'a-z0-9-') || found=
+    echo "${found:--}"
+}
+
+# facts DATA PEER_URLS. Prints what runs, and each copy of the data with its incarnation and progress.
+facts() {
+    [ ! -e "$manifests/etcd.yaml" ] || echo enabled
+    for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do
+        [ ! -e "$manifests/$pod.yaml" ] || echo running
+    done
+    [ -z "$(api_processes)$(etcd_processes "$2")" ] || echo running
+    cd "$1" 2>/dev/null || return 0
+    for copy in . quarantine-* quorate-staged-*; do
+        [ ! -d "$copy/member" ] || [ "${copy%.partial}" != "$copy" ] ||
+            echo "$copy $(mark "$copy/member/quorate-incarnation") $(mark "$copy/member/quorate-progress")"
+    done
+}
+
+# progress DATA WORD
+progress() {
+    echo "$2" >"$1/member/quorate-progress.partial"
+    sync "$1/member/quorate-progress.partial"
+    mv -T "$1/member/quorate-progress.partial" "$1/member/quorate-progress"
+    sync "$1/member"
 }
 
 # free_bytes DATA
@@ -61,11 +78,6 @@ discard() {
         [ ! -e "$staged" ] || { mv -T "$staged" "$staged.partial" && sync "$1"; }
     done
     rm -rf "$1"/quorate-staged-*
-}
-
-# is_staged DATA INCARNATION
-is_staged() {
-    [ ! -d "$1/quorate-staged-$2/member" ] || echo yes
 }
 
 # stage DATA INCARNATION CHECKSUMS. Unpacks standard input.
@@ -149,16 +161,15 @@ stop_etcd() {
     end_processes TERM etcd_processes "$1"
 }
 
-# swap DATA INCARNATION KNOWN
+# swap DATA INCARNATION OLD_INCARNATION
 swap() {
     lock
-    old=$(incarnation "$1" "$3")
-    [ "$old" != "$2" ] || return 0
+    [ "$(mark "$1/member/quorate-incarnation")" != "$2" ] || return 0
     [ -d "$1/quorate-staged-$2/member" ] || fail "the restored data is missing from $1"
     [ ! -e "$manifests/etcd.yaml" ] || fail "$manifests/etcd.yaml has reappeared"
     [ ! -e "$1/member/snap/db" ] || flock -w 5 "$1/member/snap/db" true || fail "etcd is still running on $1"
     if [ -d "$1/member" ]; then
-        quarantine=$1/quarantine-$old
+        quarantine=$1/quarantine-$3
         [ ! -e "$quarantine/member" ] || quarantine=$quarantine.$(date +%s)
         mkdir -p "$quarantine"
         mv -T "$1/member" "$quarantine/member"
@@ -177,14 +188,15 @@ add_pods() {
     systemctl start kubelet.service 8>&-
 }
 
-# start_etcd MANIFEST
+# start_etcd DATA MANIFEST
 start_etcd() {
     lock
+    progress "$1" started
     file=$stopped/etcd.yaml
     [ -e "$file" ] || file=$manifests/etcd.yaml
     mkdir -p "$stopped"
     cp -p "$file" "$stopped/.draft"
-    printf %s "$1" >"$stopped/.draft"
+    printf %s "$2" >"$stopped/.draft"
     sync "$stopped/.draft"
     mv -T "$stopped/.draft" "$file"
     add_pods etcd
@@ -202,13 +214,11 @@ readiness() {
         echo "${said:-kubectl failed}" | tail -n 1
 }
 
-# copy_data DATA INCARNATION KNOWN. tar exits with 1 if a running etcd changes a file. The log is copied last,
-# because etcd does not start on a database that is ahead of it.
+# copy_data DIRECTORY. tar exits with 1 if a running etcd changes a file. The log is copied last, because etcd does
+# not start on a database that is ahead of it.
 copy_data() {
-    source=$1/quarantine-$2
-    [ "$(incarnation "$1" "$3")" != "$2" ] || source=$1
-    [ -d "$source/member" ] || fail "$source/member does not exist"
-    tar -c -I 'gzip -1' --exclude '*.tmp' -C "$source/member" ./snap ./wal || [ $? = 1 ]
+    [ -d "$1/member" ] || fail "$1/member does not exist"
+    tar -c -I 'gzip -1' --exclude '*.tmp' -C "$1/member" ./snap ./wal || [ $? = 1 ]
 }
 
 "$@"

@@ -3,7 +3,7 @@ package dev.quorate.manager.spec.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.SshTarget;
 
@@ -59,7 +59,7 @@ class ServerSpecTest {
                 read(
                         SPEC.replace("zone: b", "zone: a")
                                 .replace("192.0.2.14,", "192.0.2.14, zone: b,"));
-        assertThat(ClusterRegistry.placements(spec))
+        assertThat(Placement.initial(spec))
                 .extracting(placement -> placement.host())
                 .containsExactly("h1", "h3", "h4");
     }

@@ -1,0 +1,268 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.cluster.ChangeService;
+import dev.quorate.app.cluster.RolloutService;
+import dev.quorate.app.recovery.InPlaceService.Options;
+import dev.quorate.app.restore.ExternalBinaries;
+import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.manager.control.CertificateValidity;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.Incarnations;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.kubeadm.ControlPlane;
+import dev.quorate.restore.kubeadm.KubeadmTarget;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// The cluster whose data one command replaces, as it was when the command began.
+///
+/// @param found the record before it was compared with the hosts
+/// @param stored the spec in the state directory
+/// @param spec the spec of the new members, apart from the version
+/// @param version the etcd version that the members last ran
+record InPlaceCluster(
+        AppContext app,
+        Cluster handle,
+        Options options,
+        ProgressListener progress,
+        DataTarget target,
+        ClusterRecord found,
+        ClusterRecord record,
+        ClusterSpec stored,
+        ClusterSpec spec,
+        EtcdVersion version) {
+    private static final Logger LOG = LoggerFactory.getLogger(InPlaceCluster.class);
+
+    static InPlaceCluster open(
+            AppContext app, Cluster cluster, Options options, ProgressListener progress)
+            throws IOException, InterruptedException {
+        app.stateDirectory().sharing().requireStoppable(cluster.spec());
+        new ChangeService(app).awaitReady(cluster, options.timeouts().lock(), progress);
+        var found = cluster.record();
+        var stored = cluster.spec();
+        var view = observe(cluster);
+        var spec = new Relocation(app, cluster, view, progress).spec(options.specFile());
+        var run =
+                new ManagedTarget.Options(
+                        options.command(),
+                        options.caller().user(),
+                        options.timeouts().operation(),
+                        options.skipUnreachable(),
+                        progress.steps());
+        DataTarget target;
+        if (cluster.isExternal()) {
+            try (var _ = progress.task("Reading the manifests on the nodes")) {
+                target =
+                        new KubeadmTarget(
+                                cluster,
+                                ControlPlane.read(cluster, app.stateRoot()),
+                                run,
+                                app.clock(),
+                                progress::note);
+            }
+        } else {
+            target = new ManagedTarget(cluster.context(), spec, run);
+        }
+        var backedUp =
+                QuorumStarter.hasQuorum(view) ? Set.<String>of() : backedUp(app, cluster, options);
+        var _ = DataReplacement.catchUp(cluster.state(), target.report(), target::report, backedUp);
+        if (cluster.record().state() != State.RESTORING) {
+            refuseIf(IncompleteLifecycle.of(cluster));
+        }
+        return new InPlaceCluster(
+                app,
+                cluster,
+                options,
+                progress,
+                target,
+                found,
+                cluster.record(),
+                stored,
+                spec,
+                target.version());
+    }
+
+    /// Returns the replacements that have begun a lineage in the store. The hosts may have lost
+    /// every trace of them.
+    private static Set<String> backedUp(AppContext app, Cluster cluster, Options options)
+            throws IOException {
+        var created = cluster.record().createdAt();
+        try (var scope = BackupScope.openForReading(app, cluster.name(), options.store())) {
+            return scope
+                    .repository()
+                    .lineages(scope.trustedKey().orElseThrow())
+                    .manifests()
+                    .stream()
+                    .map(LineageManifest::token)
+                    .filter(token -> Incarnations.since(token, created))
+                    .collect(Collectors.toSet());
+        } catch (ClosedByInterruptException interrupted) {
+            throw interrupted;
+        } catch (OperatorException | IOException failed) {
+            // The table of sources reports the cause.
+            LOG.debug("cannot read the lineages", failed);
+            return Set.of();
+        }
+    }
+
+    boolean restoring() {
+        return record.state() == State.RESTORING;
+    }
+
+    /// Returns whether the record called this request unfinished when the command began.
+    boolean wasUnfinished(Request request) {
+        return found.state() == State.RESTORING
+                && found.inPlace().orElseThrow().request().equals(request);
+    }
+
+    boolean hasSnapshot() {
+        return handle.state().hasSnapshot(record.incarnation());
+    }
+
+    /// Adds the hosts of a spec file, so that a request for other hosts does not resume this one.
+    Request request(Request.Kind kind, String arguments) {
+        var hosts =
+                spec.hosts().stream()
+                        .filter(host -> options.specFile().isPresent() && !host.draining())
+                        .map(host -> " " + host.name() + "=" + host.peerUrl() + host.dataDir());
+        return new Request(kind, arguments + hosts.collect(Collectors.joining()));
+    }
+
+    /// Observes the cluster at its stored addresses.
+    ClusterView observe() throws IOException, InterruptedException {
+        return observe(handle);
+    }
+
+    /// Refuses invalid certificates first, because they make a running cluster look dead.
+    private static ClusterView observe(Cluster cluster) throws IOException, InterruptedException {
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var spec = cluster.spec();
+        refuseIf(
+                CertificateValidity.check(
+                        spec,
+                        CertificateValidity.read(spec, cluster.pki(), view.at()),
+                        view,
+                        view.at()));
+        return view;
+    }
+
+    private static void refuseIf(Optional<Refuse> decision) {
+        if (decision.isPresent()) {
+            var refuse = decision.get();
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    refuse.code(),
+                    refuse.problem(),
+                    "Nothing was changed.",
+                    refuse.remedy());
+        }
+    }
+
+    /// Both texts have `%s` or `%1$s` for the cluster's name.
+    OperatorException refused(ErrorCode code, String problem, String remedy) {
+        return new OperatorException(
+                Failure.REFUSED,
+                code,
+                problem.formatted(handle.name()),
+                "Nothing was changed.",
+                remedy.formatted(handle.name()));
+    }
+
+    void requireNoQuorum(ClusterView view) {
+        if (QuorumStarter.hasQuorum(view)) {
+            throw refused(
+                    ErrorCode.QUORUM_EXISTS,
+                    "cluster \"%s\" has quorum, so there is nothing to recover",
+                    "quorate cluster status -c %1$s  # shows how to repair the other members\n"
+                        + "quorate restore plan -c %1$s --to-time now-15m  # if the data is wrong");
+        }
+    }
+
+    /// Places the members of a new incarnation.
+    DataTarget.Layout layout(EtcdVersion restored) throws IOException, InterruptedException {
+        var incarnation =
+                Incarnations.after(
+                        record.incarnation(),
+                        app.clusters().incarnation(handle.name()),
+                        app.clock().instant());
+        try {
+            return target.plan(incarnation, restored);
+        } catch (OperatorException refused) {
+            if (refused.code() == ErrorCode.HOST_UNREACHABLE && options.specFile().isEmpty()) {
+                ChangeService.requireKnownHostKeys(handle);
+            }
+            throw refused;
+        }
+    }
+
+    /// Describes how a managed cluster's spec changes.
+    ///
+    /// @param restored the etcd version that the new data needs
+    List<String> specChanges(EtcdVersion restored) throws IOException, InterruptedException {
+        if (handle.isExternal()) {
+            return List.of();
+        }
+        var notes = new ArrayList<String>();
+        if (!restored.equals(version)) {
+            notes.add(
+                    "etcd %s cannot read this backup, so the cluster and its spec are changed to etcd %s."
+                            .formatted(version, restored));
+            var flags = new RolloutService(app).removedFlags(spec, restored, progress);
+            refuseIf(
+                    flags.map(removed ->
+                            new Refuse(
+                                    removed.code(),
+                                    "this backup needs another etcd version, and "
+                                            + removed.problem(),
+                                    "quorate cluster apply -f FILE -c %s  # without these flags; or restore a later point"
+                                            .formatted(handle.name()))));
+        } else if (!version.equals(spec.version())) {
+            notes.add(
+                    "The members last ran etcd %s, so the spec is changed from %s to that version."
+                            .formatted(version, spec.version()));
+        }
+        var changes =
+                SpecDiff.between(stored, spec).stream()
+                        .map(change ->
+                                change.field() + (change.weakens() ? " (weakens protection)" : ""))
+                        .toList();
+        if (!changes.isEmpty()) {
+            notes.add("These fields of the spec change: %s.".formatted(String.join(", ", changes)));
+        }
+        return notes;
+    }
+
+    EtcdBinaries binaries(EtcdVersion wanted) throws IOException, InterruptedException {
+        return handle.isExternal()
+                ? new ExternalBinaries(app, handle)
+                        .of(wanted, exact -> app.binaries(exact, progress))
+                : app.binaries(wanted, progress);
+    }
+}

@@ -1,0 +1,269 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.Errors;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.recovery.InPlaceService.Work;
+import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.Restorer;
+import dev.quorate.restore.SnapshotRebuilder;
+import dev.quorate.restore.SnapshotSource;
+import dev.quorate.restore.verify.RestoreVerification;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Carries out a confirmed [InPlacePlan], with a backup before and after it.
+record InPlaceRun(InPlaceCluster cluster) {
+    /// Compares the sources of an undo or a quorum recovery again.
+    interface Replanner {
+        InPlacePlan plan(Work confirmed) throws IOException, InterruptedException;
+    }
+
+    InPlaceResult apply(InPlacePlan confirmed, Replanner again)
+            throws IOException, InterruptedException {
+        var handle = cluster.handle();
+        var options = cluster.options();
+        var binaries =
+                cluster.binaries(confirmed.work().map(Work::version).orElse(cluster.version()));
+        try (var lock =
+                        handle.lock(
+                                Role.OPERATION,
+                                options.command(),
+                                options.caller().user(),
+                                options.timeouts().lock());
+                var _ = cluster.progress().resumable();
+                var source = new SnapshotSource(handle, binaries)) {
+            if (!handle.record().equals(cluster.record())
+                    || !handle.spec().equals(cluster.stored())) {
+                throw DataReplacement.changed(handle.name());
+            }
+            var replacement = new DataReplacement(handle.state(), cluster.target(), source, lock);
+            var stopped = false;
+            try {
+                var plan = confirmed;
+                if (plan.work().isPresent()) {
+                    stopped = replacement.stopSource(plan.work().get().order().request());
+                    plan = stopped ? again.plan(plan.work().get()) : plan;
+                    if (plan.revision() < confirmed.revision()) {
+                        throw DataReplacement.changed(handle.name());
+                    }
+                    begin(replacement, source, plan.work().orElseThrow());
+                }
+                stopped = true;
+                return complete(replacement, source);
+            } catch (OperatorException failed) {
+                throw stopped && failed.code() != ErrorCode.QUORUM_LOST
+                        ? unfinished(failed)
+                        : failed;
+            }
+        }
+    }
+
+    private void begin(DataReplacement replacement, SnapshotSource source, Work work)
+            throws IOException, InterruptedException {
+        var handle = cluster.handle();
+        var clock = cluster.app().clock();
+        var restore = work.source().preview().plan();
+        var hosts =
+                work.order().layout().request().placements().stream()
+                        .flatMap(at -> cluster.spec().host(at.host()).stream());
+        try (var transfer = cluster.progress().transfer()) {
+            source.build(
+                    new SnapshotRebuilder(
+                            work.source().sources().source(restore.point().target()),
+                            restore,
+                            clock),
+                    hosts.toList(),
+                    transfer);
+        }
+        var staging = cluster.progress().task("Preparing the data of the new members");
+        try {
+            replacement.begin(
+                    work.order(),
+                    served -> {
+                        staging.close();
+                        var view = cluster.observe();
+                        if (work.order().request().kind() == Request.Kind.RECOVERY) {
+                            cluster.requireNoQuorum(view);
+                        }
+                        var saved =
+                                served && QuorumStarter.hasQuorum(view)
+                                        ? save()
+                                        : Optional.<String>empty();
+                        if (!handle.isExternal()) {
+                            Restorer.keepAccess(
+                                    handle, restore.point().chain().base().manifest(), clock);
+                            replacement.lock().check();
+                            cluster.app()
+                                    .clusters()
+                                    .change(
+                                            handle,
+                                            cluster.spec()
+                                                    .withVersion(source.binaries().version()));
+                        }
+                        return saved;
+                    },
+                    clock);
+        } finally {
+            staging.close();
+        }
+    }
+
+    private InPlaceResult complete(DataReplacement replacement, SnapshotSource source)
+            throws IOException, InterruptedException {
+        var handle = cluster.handle();
+        var progress = cluster.progress();
+        var clock = cluster.app().clock();
+        var record = handle.record();
+        var last = record.inPlace().orElseThrow();
+        var begun = clock.instant();
+        var serving = new AtomicReference<>(begun);
+        var members =
+                replacement.run(phase ->
+                        serving.updateAndGet(
+                                time -> phase == Phase.VERIFY ? time : clock.instant()));
+        if (members.size() < last.placements().size()) {
+            progress.note(
+                    "warning: only %d of the %d restored members are reachable and have their data"
+                            .formatted(members.size(), last.placements().size()));
+        }
+        // Without a backup in the new lineage, --latest would mean the data that was just replaced.
+        var _ = withBackups("cannot back up the restored cluster", this::backUp);
+        var view = cluster.observe();
+        dropLostHosts(view);
+        try {
+            Jobs.of(
+                            cluster.app(),
+                            each -> cluster.app().binaries(each, progress),
+                            cluster.options().identities())
+                    .scan(handle);
+        } catch (OperatorException | IOException failed) {
+            progress.note(
+                    "warning: status shows the old recovery window until the daemon can list the"
+                            + " backup store");
+        }
+        replacement.finish();
+        var verified = source.verification();
+        return new InPlaceResult(
+                handle.name(),
+                handle.state().journal().operations().reversed().stream()
+                        .filter(operation -> operation.kind().equals("restore"))
+                        .findFirst()
+                        .map(Journal.Operation::id),
+                view.membership()
+                        .map(list -> LineageId.of(list.clusterId(), record.incarnation()).text()),
+                last.revision(),
+                last.served(),
+                last.placements().size(),
+                verified.map(RestoreVerification::voters).orElse(0),
+                verified.map(RestoreVerification::keys),
+                verified.filter(RestoreVerification::matchesSnapshot).isPresent(),
+                last.previous().backup(),
+                // Otherwise the outage began before this command.
+                Optional.of(Duration.between(begun, serving.get()))
+                        .filter(_ ->
+                                !cluster.restoring()
+                                        && last.request().kind() != Request.Kind.RECOVERY));
+    }
+
+    /// A host that the cluster has left stays in the spec while it is reachable, because an undo
+    /// reads its quarantined data.
+    private void dropLostHosts(ClusterView view) throws IOException {
+        var kept =
+                view.hosts().stream()
+                        .filter(host -> host.reachable() || !host.spec().draining())
+                        .map(HostView::spec)
+                        .toList();
+        if (kept.size() < view.hosts().size()) {
+            cluster.handle().write(cluster.handle().spec().withHosts(kept));
+        }
+    }
+
+    /// Quorate never releases this hold, because the backup has writes that the restore discards.
+    private Optional<String> save() throws IOException, InterruptedException {
+        return withBackups(
+                "cannot save the current state, so an undo depends on the quarantined data",
+                backups -> {
+                    var id = backUp(backups);
+                    backups.hold(id, "the state before an in-place restore");
+                    cluster.progress()
+                            .note(
+                                    "Saved the current state as backup %s, which is held until you release it"
+                                            .formatted(id));
+                    return id;
+                });
+    }
+
+    private String backUp(BackupService backups) throws IOException, InterruptedException {
+        var options = cluster.options();
+        return backups.create(options.caller(), options.timeouts().operation(), cluster.progress())
+                .backup()
+                .id();
+    }
+
+    private interface BackupAction {
+        String run(BackupService backups) throws IOException, InterruptedException;
+    }
+
+    /// Only warns of a failure, because a broken backup store must not prevent a recovery.
+    private Optional<String> withBackups(String warning, BackupAction action)
+            throws IOException, InterruptedException {
+        try (var scope =
+                BackupScope.openForWriting(
+                        cluster.app(), cluster.handle().name(), Optional.empty())) {
+            return Optional.of(action.run(new BackupService(cluster.app(), scope)));
+        } catch (ClosedByInterruptException interrupted) {
+            throw interrupted;
+        } catch (OperatorException | IOException failed) {
+            cluster.progress()
+                    .note(
+                            "warning: %s: %s"
+                                    .formatted(
+                                            warning,
+                                            Text.printable(
+                                                    Errors.toOperatorException(failed).problem())));
+            return Optional.empty();
+        }
+    }
+
+    /// Keeps the advice that shows the cause. The rest is for a new cluster, which can be destroyed
+    /// and created again.
+    private OperatorException unfinished(OperatorException failed) throws IOException {
+        var resume = IncompleteLifecycle.of(cluster.handle()).map(Refuse::remedy);
+        if (resume.isEmpty()) {
+            return failed.withUnchanged("The restore has finished.");
+        }
+        var diagnosis =
+                failed.remedy()
+                        .lines()
+                        .filter(line ->
+                                line.matches(
+                                        "(quorate (member logs|host (check|trust))|ssh|sudo|rm)"
+                                                + " .*"));
+        return failed.withUnchanged(
+                        "The restore has not finished, so the cluster may be stopped, and no"
+                                + " backups are taken. The data from before it was not deleted.")
+                .withRemedy(
+                        Stream.concat(diagnosis, resume.stream())
+                                .collect(Collectors.joining("\n")));
+    }
+}

@@ -1,0 +1,103 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.SpecLoader;
+import dev.quorate.app.doctor.ServerCheck;
+import dev.quorate.app.doctor.Servers;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.codec.SpecResult;
+import dev.quorate.manager.spec.codec.SpecWriter;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Chooses the spec of a cluster whose data is replaced, which may move it to other hosts or
+/// addresses.
+///
+/// @param before the cluster at its stored addresses
+record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressListener progress) {
+    /// Returns the new spec. Hosts that the file omits stay in it as draining, so that their
+    /// members are read and stopped.
+    ClusterSpec spec(Optional<Path> file) throws IOException, InterruptedException {
+        var stored = cluster.spec();
+        if (file.isEmpty()) {
+            // The spec may be from before the cluster grew. An even count is a replacement in
+            // progress.
+            int members =
+                    (int)
+                            before.hosts().stream()
+                                    .filter(host ->
+                                            host.identity().filter(DataOwner::ours).isPresent())
+                                    .count();
+            return stored.withMembers(Math.max(stored.members(), members - (members + 1) % 2));
+        }
+        cluster.requireManaged();
+        var wanted = new SpecLoader(app, progress).readMove(file.get(), cluster);
+        new ServerCheck(app, new Servers(wanted, file.get())).requireLogins(stored, progress);
+        var after = cluster.observe(wanted, AppContext.PROBE_TIMEOUT);
+        var hosts = new ArrayList<>(wanted.hosts());
+        for (var old : before.hosts()) {
+            if (wanted.hosts().stream().noneMatch(old.spec()::samePlaceAs)
+                    && !moved(old, after, stored.members())) {
+                hosts.add(draining(old.spec(), hosts));
+            }
+        }
+        var spec = wanted.withHosts(hosts);
+        if (new SpecReader(app.stateDirectory().store()).readStored("", SpecWriter.yaml(spec))
+                instanceof SpecResult.Invalid) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.SPEC_NOT_APPLICABLE,
+                    "%s gives the address, ports or data directory of a current host to a different host"
+                            .formatted(file.get()),
+                    "Nothing was changed.",
+                    "in %s, copy that host unchanged from %s, or give it another address"
+                            .formatted(file.get(), cluster.state().specFile()));
+        }
+        return spec;
+    }
+
+    /// Returns whether nothing remains at a host's old address, or its disk is now one of the new
+    /// hosts.
+    private static boolean moved(HostView old, ClusterView after, int members) {
+        var found = after.hosts().stream().filter(HostView::owned).toList();
+        return old.reachable()
+                ? found.stream()
+                                .anyMatch(host ->
+                                        old.owned() && host.identity().equals(old.identity()))
+                        || (old.isEmpty() && after.host(old.name()).isPresent())
+                : !old.anyEtcdResponds()
+                        && (found.size() >= members
+                                || found.stream().anyMatch(host -> host.name().equals(old.name())));
+    }
+
+    private static HostSpec draining(HostSpec old, List<HostSpec> others) {
+        var names = others.stream().map(HostSpec::name).toList();
+        var name = old.name();
+        while (names.contains(name)) {
+            name += "-old";
+        }
+        return new HostSpec(
+                name,
+                old.address(),
+                old.zone(),
+                old.ssh(),
+                old.clientPort(),
+                old.peerPort(),
+                old.dataDir(),
+                true);
+    }
+}

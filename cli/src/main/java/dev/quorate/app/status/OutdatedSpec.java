@@ -1,0 +1,69 @@
+package dev.quorate.app.status;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Text;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Intent;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+
+/// Detects a stored spec that knows less than the running cluster, as after the state was restored
+/// from a copy. Reconciling with such a spec would remove members.
+public final class OutdatedSpec {
+    private OutdatedSpec() {}
+
+    /// Returns how to keep the voters that the spec lacks, unless an operator has asked for fewer.
+    public static Optional<Refuse> of(Cluster cluster, ClusterView view) throws IOException {
+        var spec = cluster.spec();
+        var voters =
+                view.voters().stream().filter(voter -> !voter.member().name().isEmpty()).toList();
+        var unknown =
+                voters.stream()
+                        .filter(voter -> voter.host().isEmpty())
+                        .map(voter -> voter.member().label())
+                        .toList();
+        if (unknown.isEmpty() && (voters.size() <= spec.members() || shrinking(cluster))) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                unknown.isEmpty()
+                        ? new Refuse(
+                                ErrorCode.TOO_MANY_VOTERS,
+                                "the stored spec may be outdated: it has %s, but the cluster has %d; only cluster scale or a spec file removes them"
+                                        .formatted(
+                                                Text.count(spec.members(), "member"),
+                                                voters.size()),
+                                "quorate cluster scale %d -c %s  # updates the spec and keeps all members"
+                                        .formatted(voters.size() | 1, spec.name()))
+                        : new Refuse(
+                                ErrorCode.TOO_MANY_VOTERS,
+                                "the stored spec may be outdated: it has no host for "
+                                        + String.join(", ", unknown),
+                                "quorate cluster apply -c %s -f SPEC  # with all %d members, and the hosts of %s"
+                                        .formatted(
+                                                spec.name(),
+                                                voters.size(),
+                                                String.join(", ", unknown))));
+    }
+
+    /// Returns whether the stored spec was edited, or a change of members was interrupted.
+    private static boolean shrinking(Cluster cluster) throws IOException {
+        int members = cluster.spec().members();
+        return cluster.history(new Intent.Repair(), Map.of())
+                        .remediation()
+                        .appliedMembers()
+                        .filter(applied -> applied > members)
+                        .isPresent()
+                || cluster.state()
+                        .journal()
+                        .open()
+                        .filter(operation ->
+                                operation.intent().setsVoterCount()
+                                        && operation.intent().initialMembers().isEmpty())
+                        .isPresent();
+    }
+}

@@ -1,0 +1,335 @@
+package dev.quorate.manager.control;
+
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.QuarantinedData;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.DataSource;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.InPlaceHosts;
+import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.TargetReport;
+import dev.quorate.manager.replace.TargetReport.Activity;
+import dev.quorate.manager.replace.TargetReport.Copy;
+import dev.quorate.manager.replace.TargetReport.Data;
+import dev.quorate.manager.replace.TargetReport.Stage;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.LockManager.HeldLock;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// The members of a managed cluster, as the target of a replacement. The planner takes all steps
+/// from `STOP` to `PUBLISH` in one operation.
+public final class ManagedTarget implements DataTarget {
+    private static final Logger LOG = LoggerFactory.getLogger(ManagedTarget.class);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+
+    private final ClusterContext context;
+    private final ClusterSpec spec;
+    private final Options options;
+
+    /// The directories that this process has staged, by member. Staging again is always safe.
+    private final Map<String, Path> prepared = new HashMap<>();
+
+    private final Map<String, String> staged = new HashMap<>();
+
+    /// The command that uses the target.
+    ///
+    /// @param command the command line after `quorate`
+    /// @param skipUnreachable whether the operator has accepted members that cannot be stopped
+    public record Options(
+            String command,
+            String user,
+            Duration timeout,
+            boolean skipUnreachable,
+            OperationListener steps) {}
+
+    /// @param spec must be stored before any phase after `STAGE`
+    public ManagedTarget(ClusterContext context, ClusterSpec spec, Options options) {
+        this.context = context;
+        this.spec = spec;
+        this.options = options;
+    }
+
+    /// Updates the record if a view shows that it is outdated, and returns whether it did.
+    static boolean catchUp(ClusterContext context, ClusterSpec spec, ClusterView view)
+            throws IOException, InterruptedException {
+        return (context.record().state() == ClusterRecord.State.RESTORING
+                        || view.hosts().stream().anyMatch(HostView::fromLaterRestore))
+                && DataReplacement.catchUp(
+                        context.state(),
+                        new TargetReport(
+                                view.hosts().stream().map(ManagedTarget::copy).toList(),
+                                List.of(),
+                                Map.of()),
+                        () -> report(context, spec, Map.of()),
+                        Set.of());
+    }
+
+    private ClusterView observe() throws IOException, InterruptedException {
+        return context.observe(spec, PROBE_TIMEOUT, Observer.Purpose.CHANGE);
+    }
+
+    @Override
+    public TargetReport report() throws IOException, InterruptedException {
+        return report(context, spec, Map.copyOf(staged));
+    }
+
+    private static TargetReport report(
+            ClusterContext context, ClusterSpec spec, Map<String, String> staged)
+            throws IOException, InterruptedException {
+        var view = context.observe(spec, PROBE_TIMEOUT, Observer.Purpose.CHANGE);
+        var owner = context.owner();
+        var quarantined = new ArrayList<Copy>();
+        for (var host : view.hosts()) {
+            for (var data : quarantined(context, host)) {
+                // A member that was removed earlier may have diverged, as after a split brain.
+                if (data.reason().startsWith(PlanStep.QuarantineData.BEFORE_RESTORE)
+                        && data.record() instanceof MemberRecord.Present(var record)
+                        && owner.owns(record)) {
+                    quarantined.add(
+                            new Copy(
+                                    host.name(),
+                                    record.member(),
+                                    record.memberId(),
+                                    record.incarnation(),
+                                    stage(DataOwner.Stage.of(record.state())),
+                                    Data.INTACT,
+                                    Activity.STOPPED,
+                                    Optional.of(data.name())));
+                }
+            }
+        }
+        return new TargetReport(
+                view.hosts().stream().map(ManagedTarget::copy).toList(), quarantined, staged);
+    }
+
+    /// One failing disk must not hide the data on the other hosts.
+    private static List<QuarantinedData> quarantined(ClusterContext context, HostView host)
+            throws ClosedByInterruptException {
+        try {
+            return host.reachable() ? context.hosts().listQuarantined(host.spec()) : List.of();
+        } catch (ClosedByInterruptException interrupted) {
+            throw interrupted;
+        } catch (IOException failed) {
+            LOG.warn(
+                    "cannot list the quarantined data on host {}: {}",
+                    host.name(),
+                    failed.getMessage());
+            return List.of();
+        }
+    }
+
+    private static Copy copy(HostView host) {
+        if (!host.reachable() || !(host.owned() || host.fromLaterRestore())) {
+            return Copy.none(
+                    host.name(), host.reachable() ? Stage.EMPTY : Stage.UNKNOWN, Activity.STOPPED);
+        }
+        var owner = host.identity().orElseThrow();
+        var corrupt =
+                owner.stage() == DataOwner.Stage.MISPLACED
+                        || host.exitCause().filter(HostView.ExitCause::corrupt).isPresent();
+        var serving = host.answered().filter(Answered::linearizable).isPresent();
+        return new Copy(
+                host.name(),
+                owner.member(),
+                owner.id(),
+                owner.incarnation(),
+                stage(owner.recorded()),
+                host.data() != HostView.Data.PRESENT
+                        ? Data.MISSING
+                        : corrupt ? Data.CORRUPT : Data.INTACT,
+                serving ? Activity.SERVING : host.running() ? Activity.RUNNING : Activity.STOPPED,
+                Optional.empty());
+    }
+
+    private static Stage stage(DataOwner.Stage recorded) {
+        return switch (recorded) {
+            case PERMITTED, PLACED -> Stage.PLACED;
+            case STARTED -> Stage.STARTED;
+            case JOINED, MISPLACED, SUPERSEDED, LATER -> Stage.FINISHED;
+        };
+    }
+
+    /// The journal may predate an upgrade. An unfinished restore has stored its version in the
+    /// spec.
+    @Override
+    public EtcdVersion version() throws IOException, InterruptedException {
+        var recorded =
+                context.record().state() == ClusterRecord.State.RESTORING
+                        ? spec.version()
+                        : context.memberVersions().highest(spec);
+        return Stream.concat(
+                        Stream.of(recorded),
+                        observe().hosts().stream().flatMap(host -> host.version().stream()))
+                .max(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+
+    @Override
+    public Layout plan(String incarnation, EtcdVersion version)
+            throws IOException, InterruptedException {
+        var view = observe();
+        var hosts = new InPlaceHosts(spec, view);
+        hosts.requireFenceable(options.command(), options.skipUnreachable());
+        var used =
+                new ArrayList<>(
+                        List.of(
+                                spec.name()
+                                        + "-"
+                                        + JournalSummary.of(context.state().journal().operations())
+                                                .namesUsed()));
+        context.record()
+                .inPlace()
+                .ifPresent(last -> last.placements().forEach(at -> used.add(at.member())));
+        var request = new Intent.Restore(incarnation, hosts.placements(used));
+        var preview = PlanPreview.ofInPlace(spec, view, request);
+        if (preview.end() instanceof Refuse refuse) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    refuse.code(),
+                    refuse.problem(),
+                    "Nothing was changed.",
+                    refuse.remedy());
+        }
+        return new Layout(
+                request, hosts.unfencedNames(), steps(preview), hosts.notes(request.placements()));
+    }
+
+    @Override
+    public List<String> remaining(Intent.Restore request, Phase next)
+            throws IOException, InterruptedException {
+        var now = context.clock().instant();
+        var history =
+                context.historyOf(
+                        context.historyBuilder(Map.of()), "preview", request, now, now, List.of());
+        return steps(PlanPreview.of(spec, observe(), history, now));
+    }
+
+    private static List<String> steps(PlanPreview preview) {
+        return preview.steps().stream().map(next -> PlanPreview.summary(next.step())).toList();
+    }
+
+    @Override
+    public void apply(Phase phase, Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException {
+        if (phase == Phase.STAGE) {
+            stage(request, source, lock);
+            return;
+        }
+        staged.clear();
+        var _ =
+                context.run(
+                        new Cluster.Request(
+                                request, options.command(), options.user(), options.timeout()),
+                        lock,
+                        _ -> source.binaries(),
+                        Optional.of(new Prepared(source, prepared)),
+                        options.steps());
+    }
+
+    private void stage(Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException {
+        var peers =
+                request.placements().stream()
+                        .map(at -> new Peer(at.member(), host(at).peerUrl()))
+                        .toList();
+        var hosts = context.hosts().fenced(lock);
+        for (var placement : report().unstaged(request)) {
+            var host = host(placement);
+            lock.check();
+            hosts.discardStaged(host);
+            DataTarget.requireSpace(
+                    "%s on host %s".formatted(host.dataDir(), host.name()),
+                    hosts.inspect(host).freeBytes(),
+                    source,
+                    "quorate member quarantine list -c %s  # shows data that can be purged"
+                            .formatted(spec.name()));
+            var directory =
+                    source.prepare(
+                            placement.member(),
+                            peers,
+                            request.incarnation(),
+                            source.workDirectory(host));
+            prepared.put(placement.member(), directory);
+            lock.check();
+            hosts.stageData(host, directory.resolve("member"));
+            staged.put(host.name(), request.incarnation());
+        }
+    }
+
+    @Override
+    public void discard(Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException {
+        for (var placement : request.placements()) {
+            var host = spec.host(placement.host());
+            if (host.isPresent()) {
+                lock.check();
+                source.delete(placement.member(), source.workDirectory(host.get()));
+                if (prepared.remove(placement.member()) != null) {
+                    staged.remove(placement.host());
+                    context.hosts().fenced(lock).discardStaged(host.get());
+                }
+            }
+        }
+    }
+
+    @Override
+    public void fetch(Copy copy, Path target) throws IOException {
+        context.hosts().copyData(spec.host(copy.host()).orElseThrow(), copy.quarantine(), target);
+    }
+
+    private HostSpec host(Placement placement) {
+        return spec.host(placement.host()).orElseThrow();
+    }
+
+    /// Hands the staged directories to the planner's steps. A failed step builds its data again.
+    private record Prepared(RestoredData tool, Map<String, Path> prepared) implements RestoredData {
+        @Override
+        public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+                throws IOException, InterruptedException {
+            var directory = prepared.remove(member);
+            return directory != null ? directory : tool.prepare(member, peers, incarnation, near);
+        }
+
+        @Override
+        public Path workDirectory(HostSpec host) throws IOException {
+            return tool.workDirectory(host);
+        }
+
+        @Override
+        public void delete(String member, Path near) throws IOException, InterruptedException {
+            tool.delete(member, near);
+        }
+    }
+}

@@ -1,0 +1,239 @@
+package dev.quorate.manager.replace;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.ClusterState;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/// Runs the sequence that replaces a cluster's data: [#begin], [#run] and [#finish].
+///
+/// @param lock the cluster's operation lock
+public record DataReplacement(
+        ClusterState state, DataTarget target, DataSource source, HeldLock lock) {
+    /// A phase is repeated if a member fails right after it.
+    private static final int PHASES_MAX = 20;
+
+    /// Inspects the hosts of a target.
+    public interface Reporter {
+        TargetReport report() throws IOException, InterruptedException;
+    }
+
+    /// The last action before the old members are superseded.
+    public interface Saver {
+        /// Backs up the running cluster if it has a quorum, and returns the backup's ID.
+        ///
+        /// @param served false if the record's incarnation has no state of its own
+        Optional<String> save(boolean served) throws IOException, InterruptedException;
+    }
+
+    /// A replacement that the operator has confirmed.
+    ///
+    /// @param command the command line after `quorate` that resumes it
+    /// @param origin the point at which the new lineage forks
+    /// @param revision the revision that is restored
+    /// @param served the first revision of the restored cluster
+    public record Order(
+            Request request,
+            String command,
+            DataTarget.Layout layout,
+            String origin,
+            long revision,
+            long served) {}
+
+    /// Brings an outdated record in line with the hosts, unless an operation is running. See
+    /// [ReplacementPlanner#current].
+    ///
+    /// @param seen a recent report, which saves taking the lock if the record is current
+    /// @return whether the record was changed
+    public static boolean catchUp(
+            ClusterState state, TargetReport seen, Reporter hosts, Set<String> backedUp)
+            throws IOException, InterruptedException {
+        if (current(state, seen, backedUp).isEmpty()
+                || state.locks().holder(Role.OPERATION).isPresent()) {
+            return false;
+        }
+        try (var held =
+                state.locks()
+                        .takeYielding(Role.OPERATION, "update of the cluster record", "quorate")) {
+            var next = current(state, hosts.report(), backedUp);
+            if (next.isPresent()) {
+                held.check();
+                state.write(next.get());
+            }
+            return next.isPresent();
+        } catch (OperatorException failed) {
+            if (failed.failure() == Failure.BUSY) {
+                return false;
+            }
+            throw failed;
+        }
+    }
+
+    private static Optional<ClusterRecord> current(
+            ClusterState state, TargetReport report, Set<String> backedUp) throws IOException {
+        var record = state.record();
+        return Optional.of(
+                        ReplacementPlanner.current(
+                                record, report, backedUp, state.hasSnapshot(record.incarnation())))
+                .filter(next -> !next.equals(record));
+    }
+
+    /// Stops the members of the state that an undo or a recovery is about to read, if an unfinished
+    /// replacement has left them running. They would accept writes after they were read.
+    ///
+    /// @return whether any were running, so that the sources must be compared again
+    public boolean stopSource(Request asked) throws IOException, InterruptedException {
+        var record = state.record();
+        if (record.state() != State.RESTORING) {
+            return false;
+        }
+        var report = target.report();
+        var running =
+                ReplacementPlanner.source(record, report, asked)
+                        .map(ClusterRecord.Previous::incarnation)
+                        .filter(wanted ->
+                                !wanted.equals(record.incarnation()) && report.runs(wanted))
+                        .isPresent();
+        if (running) {
+            target.apply(
+                    Phase.STOP, new Intent.Restore(record.incarnation(), List.of()), source, lock);
+        }
+        return running;
+    }
+
+    /// Stages the data, saves the current state, and writes the new incarnation to the record. That
+    /// one write supersedes the old members and any unfinished replacement, and suspends automatic
+    /// repair and archiving. After a failure, the cluster is as it was.
+    public void begin(Order order, Saver saver, InstantSource clock)
+            throws IOException, InterruptedException {
+        var record = state.record();
+        var request = order.layout().request();
+        ClusterRecord.InPlace next;
+        try {
+            if (record.state() == State.RESTORING) {
+                target.discard(record.restore(), source, lock);
+            }
+            target.apply(Phase.STAGE, request, source, lock);
+            var layout = target.plan(request.incarnation(), source.binaries().version());
+            if (!layout.request().equals(request)
+                    || !order.layout().unreachable().containsAll(layout.unreachable())) {
+                throw changed(state.name());
+            }
+            var report = target.report();
+            var saved = saver.save(ReplacementPlanner.mayHaveServed(record, report));
+            next =
+                    new ClusterRecord.InPlace(
+                            clock.instant(),
+                            order.request(),
+                            order.command(),
+                            request.placements(),
+                            order.revision(),
+                            order.served(),
+                            ReplacementPlanner.replaced(record, report, saved),
+                            ReplacementPlanner.source(record, report, order.request()));
+        } catch (OperatorException | IOException failed) {
+            try {
+                target.discard(request, source, lock);
+            } catch (OperatorException | IOException left) {
+                failed.addSuppressed(left);
+            }
+            throw failed;
+        }
+        source.keep(request.incarnation());
+        lock.check();
+        state.write(record.restoring(request.incarnation(), order.origin(), next));
+        source.delete(record.incarnation());
+    }
+
+    /// Returns the error for a plan that no longer matches the cluster.
+    public static OperatorException changed(String cluster) {
+        return new OperatorException(
+                Failure.BUSY,
+                ErrorCode.CONFLICT,
+                "cluster \"%s\" changed after this plan was made".formatted(cluster),
+                "Nothing was changed by this command.",
+                "run the same command again to get a new plan");
+    }
+
+    /// Runs the remaining phases of the replacement in the record.
+    ///
+    /// @param applied is told of each phase that has been applied
+    /// @return the members that have the data. The others were lost after the start.
+    public List<Placement> run(Consumer<Phase> applied) throws IOException, InterruptedException {
+        var record = state.record();
+        var request = record.restore();
+        var unverified = state.hasSnapshot(request.incarnation());
+        var report = target.report();
+        for (int round = 0; round < PHASES_MAX; round++) {
+            var phase = ReplacementPlanner.next(request, report, unverified);
+            var intact = ReplacementPlanner.intact(request, report);
+            switch (phase) {
+                case STAGE, STOP, SWAP -> {
+                    if (!state.hasSnapshot(request.incarnation())
+                            || !ReplacementPlanner.mayInstall(request, report)) {
+                        throw changed(state.name());
+                    }
+                    target.apply(phase, request, source, lock);
+                }
+                case START, PUBLISH -> target.apply(phase, intact, source, lock);
+                case VERIFY -> {
+                    source.verify();
+                    unverified = false;
+                }
+                case DONE -> {
+                    return intact.placements();
+                }
+                case LOST -> throw lost(record);
+            }
+            applied.accept(phase);
+            if (phase != Phase.VERIFY) {
+                report = target.report();
+            }
+        }
+        throw new OperatorException(
+                Failure.FAILED,
+                ErrorCode.STEP_FAILED,
+                "the restored members do not stay healthy",
+                "The restored data is installed.",
+                "quorate cluster status -c " + state.name());
+    }
+
+    /// Returns the error for a replacement in phase [Phase#LOST].
+    public static OperatorException lost(ClusterRecord record) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.QUORUM_LOST,
+                "cannot resume the restore: its members were started and may have served clients,"
+                        + " but most of them are unreachable or have lost their data",
+                "The remaining members and the data from before the restore were not changed.",
+                (record.external()
+                                ? "quorate restore undo -c %s  # returns to the state before the"
+                                        + " restore"
+                                : "quorate dr recover-quorum -c %s  # recovers from the remaining"
+                                        + " members")
+                        .formatted(record.name()));
+    }
+
+    /// Ends the replacement, after which the same command would begin a new one.
+    public void finish() throws IOException, InterruptedException {
+        var record = state.record();
+        lock.check();
+        state.write(record.in(State.ACTIVE));
+        source.delete(record.incarnation());
+        target.discard(record.restore(), source, lock);
+    }
+}

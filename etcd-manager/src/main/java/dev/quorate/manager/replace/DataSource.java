@@ -1,0 +1,28 @@
+package dev.quorate.manager.replace;
+
+import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.release.EtcdBinaries;
+
+import java.io.IOException;
+
+/// The verified snapshot that a replacement installs. It is the same for a point in the backups, a
+/// snapshot file and a member's data.
+public interface DataSource extends RestoredData {
+    /// Returns the etcd release that runs the restored data.
+    EtcdBinaries binaries();
+
+    /// Returns the disk space that one member needs, in bytes.
+    long memberBytes() throws IOException;
+
+    /// Keeps the snapshot until [#delete], so that another process can resume the replacement. See
+    /// [dev.quorate.manager.state.ClusterState#hasSnapshot].
+    void keep(String incarnation) throws IOException;
+
+    /// Compares the members that respond with the snapshot.
+    ///
+    /// @throws dev.quorate.OperatorException if they differ
+    void verify() throws IOException, InterruptedException;
+
+    /// Deletes the snapshot that was kept for an incarnation, if there is one.
+    void delete(String incarnation) throws IOException;
+}

@@ -1,0 +1,78 @@
+package dev.quorate.manager.replace;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.LockManager.HeldLock;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/// The members whose data is replaced. Every method can be interrupted and called again, also by
+/// another process. `DataTargetContract` tests each implementation.
+public interface DataTarget {
+    /// Where a replacement puts the new members, and what it does.
+    ///
+    /// @param unreachable the hosts whose members cannot be stopped
+    /// @param steps the steps in words
+    /// @param notes the consequences that the operator must know before confirming
+    record Layout(
+            Intent.Restore request,
+            List<String> unreachable,
+            List<String> steps,
+            List<String> notes) {}
+
+    /// Inspects the hosts. Changes nothing.
+    TargetReport report() throws IOException, InterruptedException;
+
+    /// Returns the etcd version that the members last ran.
+    EtcdVersion version() throws IOException, InterruptedException;
+
+    /// Places the members of a new incarnation. Changes nothing.
+    ///
+    /// @param version the etcd version that the new data needs
+    /// @throws OperatorException if the replacement would be unsafe
+    Layout plan(String incarnation, EtcdVersion version) throws IOException, InterruptedException;
+
+    /// Describes the steps that remain of a replacement that has begun.
+    List<String> remaining(Intent.Restore request, Phase next)
+            throws IOException, InterruptedException;
+
+    /// Completes a phase from `STAGE` to `PUBLISH`, other than `VERIFY`. From `STOP` on, a target
+    /// may continue with the later phases.
+    ///
+    /// @param request for `START` and `PUBLISH`, has only the members that have their data. `STOP`
+    ///   applies to all old members, and ends there if the request has no members.
+    void apply(Phase phase, Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException;
+
+    /// Deletes the data that was staged for a replacement and not installed.
+    void discard(Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException;
+
+    /// Copies a member's data to this machine.
+    ///
+    /// @param target becomes the copy of `member`; only its parent exists
+    void fetch(TargetReport.Copy copy, Path target) throws IOException, InterruptedException;
+
+    /// Refuses to stage data on a disk that would fill up under the old member.
+    ///
+    /// @param free negative if it is unknown
+    static void requireSpace(String place, long free, DataSource source, String remedy)
+            throws IOException {
+        long needed = source.memberBytes();
+        if (free >= 0 && free < needed) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.SCRATCH_SPACE,
+                    "not enough space in %s: %s free, %s required"
+                            .formatted(place, Text.size(free), Text.size(needed)),
+                    "Nothing was changed.",
+                    remedy);
+        }
+    }
+}

@@ -1,0 +1,172 @@
+package dev.quorate.manager.replace;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.spec.ClusterSpec;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// Decides which hosts an in-place restore uses, and finds those that it cannot fence.
+public record InPlaceHosts(ClusterSpec spec, ClusterView view) {
+    /// Returns the hosts on which a member may keep running, because it cannot be stopped.
+    private List<HostView> unfenced() {
+        return view.hosts().stream()
+                .filter(host ->
+                        host.reachable()
+                                ? !host.owned() && host.answered().isPresent()
+                                : view.membership().isEmpty() || hasMember(host))
+                .toList();
+    }
+
+    public List<String> unfencedNames() {
+        return unfenced().stream().map(HostView::name).toList();
+    }
+
+    /// Refuses members that would keep serving the old data.
+    ///
+    /// @param command the command line after `quorate`
+    /// @param skipUnreachable accepts silent hosts. It does not apply to a member that answers
+    ///   Quorate, because that can also answer clients.
+    public void requireFenceable(String command, boolean skipUnreachable) {
+        var responding =
+                unfenced().stream().filter(HostView::anyEtcdResponds).map(HostView::name).toList();
+        if (!responding.isEmpty()) {
+            throw refused(
+                    ErrorCode.HOST_UNREACHABLE,
+                    "cannot stop etcd on %s, where it still responds and would keep serving the old data"
+                            .formatted(String.join(", ", responding)),
+                    "quorate host check -c %s  # then restore access, or stop etcd there or power off the host"
+                            .formatted(spec.name()));
+        }
+        if (!skipUnreachable && !unfenced().isEmpty()) {
+            throw refused(
+                    ErrorCode.HOST_UNREACHABLE,
+                    "cannot stop the members on these hosts, which could keep serving the old data:"
+                            + " "
+                            + unfenced().stream()
+                                    .map(host ->
+                                            "%s (%s)"
+                                                    .formatted(host.name(), host.inspectionError()))
+                                    .collect(Collectors.joining(", ")),
+                    "quorate host check -c %s\ncheck that these hosts are off or cut off from clients, and only then run:\nquorate %s --override unreachable-hosts --reason REASON%s"
+                            .formatted(spec.name(), command, elsewhere(command)));
+        }
+    }
+
+    private String elsewhere(String command) {
+        return view.hosts().stream().anyMatch(InPlaceHosts::usable)
+                        || command.matches(".* (-f|--file)[ =].*|.*restore undo.*")
+                ? ""
+                : "\nquorate %s -f SPEC  # to move to other hosts or addresses".formatted(command);
+    }
+
+    private static OperatorException refused(ErrorCode code, String problem, String remedy) {
+        return new OperatorException(
+                Failure.REFUSED, code, problem, "Nothing was changed.", remedy);
+    }
+
+    /// Describes the consequences of these placements.
+    public List<String> notes(List<Placement> members) {
+        var notes = new ArrayList<String>();
+        if (!unfenced().isEmpty()) {
+            var managed = unfenced().stream().noneMatch(host -> host.spec().draining());
+            notes.add(
+                    "The members on %s cannot be stopped now. If they return, they can serve old data until %s."
+                            .formatted(
+                                    String.join(", ", unfencedNames()),
+                                    managed
+                                            ? "the daemon or `cluster apply` stops them"
+                                            : "you stop them"));
+        }
+        if (members.size() < spec.members()) {
+            notes.add(
+                    "Only %s usable, so the cluster gets %d of its %s. When more are, run: quorate cluster scale %d -c %s"
+                            .formatted(
+                                    Text.count(members.size(), "host is", "hosts are"),
+                                    members.size(),
+                                    Text.count(spec.members(), "member"),
+                                    spec.members(),
+                                    spec.name()));
+        }
+        if (view.hosts().stream().anyMatch(host -> host.spec().draining())
+                || members.stream()
+                        .anyMatch(at -> view.host(at.host()).filter(HostView::owned).isEmpty())) {
+            notes.add(
+                    "The endpoints may change. Afterward, compare your clients with: quorate"
+                            + " cluster endpoints -c "
+                            + spec.name());
+        }
+        return notes;
+    }
+
+    private boolean hasMember(HostView host) {
+        return view.members().stream()
+                .anyMatch(member -> member.host().filter(host::equals).isPresent());
+    }
+
+    /// Places the new members on the hosts of the old ones, which clients know, and then on spares.
+    /// Returns fewer members than the spec has if too few hosts are usable.
+    ///
+    /// @param usedNames member names that the hosts may not show
+    public List<Placement> placements(List<String> usedNames) {
+        var usable =
+                view.hosts().stream()
+                        .filter(InPlaceHosts::usable)
+                        .sorted(Comparator.comparingInt(this::rank))
+                        .toList();
+        int members = Math.min(spec.members(), usable.size());
+        if (members == 0) {
+            throw refused(
+                    ErrorCode.NO_FREE_HOST,
+                    "cannot restore in place: no host of the cluster is reachable and usable",
+                    "quorate host check -c %1$s\nquorate dr recover-quorum -c %1$s -f SPEC  # to move to other hosts or addresses"
+                            .formatted(spec.name()));
+        }
+        int lastRank = rank(usable.get(members - 1));
+        var certain =
+                usable.stream().filter(host -> rank(host) < lastRank).map(HostView::name).toList();
+        var equal =
+                usable.stream().filter(host -> rank(host) == lastRank).map(HostView::spec).toList();
+        var spread = Placement.initial(spec.withHosts(equal).withMembers(members - certain.size()));
+        var hosts = Stream.concat(certain.stream(), spread.stream().map(Placement::host)).toList();
+        int first = highestNumber(usedNames) + 1;
+        return IntStream.range(0, members)
+                .mapToObj(i -> new Placement(hosts.get(i), spec.name() + "-" + (first + i)))
+                .toList();
+    }
+
+    private int rank(HostView host) {
+        return (view.membership().isPresent() ? hasMember(host) : host.owned()) ? 0 : 1;
+    }
+
+    private static boolean usable(HostView host) {
+        return host.vacant()
+                || (host.owned()
+                        && host.clearable()
+                        && !host.spec().draining()
+                        && host.foreignCluster().isEmpty());
+    }
+
+    private int highestNumber(List<String> usedNames) {
+        var recorded =
+                view.hosts().stream()
+                        .flatMap(host -> host.identity().stream())
+                        .map(DataOwner::member);
+        return Stream.concat(usedNames.stream(), recorded)
+                .filter(name -> name.matches(spec.name() + "-[0-9]{1,9}"))
+                .mapToInt(name -> Integer.parseInt(name.substring(spec.name().length() + 1)))
+                .max()
+                .orElse(0);
+    }
+}

@@ -1,0 +1,249 @@
+package dev.quorate.manager.replace;
+
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.replace.TargetReport.Activity;
+import dev.quorate.manager.replace.TargetReport.Copy;
+import dev.quorate.manager.replace.TargetReport.Stage;
+import dev.quorate.manager.spec.value.Incarnations;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.InPlace;
+import dev.quorate.manager.state.ClusterRecord.Previous;
+import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Decides how a replacement of data continues. All methods are pure functions.
+///
+/// The record says what was asked for, and may be outdated. Progress comes only from the
+/// [TargetReport]. The rules rely on the order of the phases: no new member starts before all of
+/// them have their data.
+public final class ReplacementPlanner {
+    private ReplacementPlanner() {}
+
+    /// What a command does about the cluster's last replacement.
+    public enum Course {
+        /// It chooses a source and begins a new incarnation.
+        BEGIN,
+        /// It continues the unfinished replacement.
+        RESUME,
+        /// It refuses, because the request is that of a replacement in phase [Phase#LOST].
+        REFUSE
+    }
+
+    /// Returns the next phase.
+    ///
+    /// @param unverified whether a snapshot remains to be compared with the members
+    public static Phase next(Intent.Restore request, TargetReport report, boolean unverified) {
+        var incarnation = request.incarnation();
+        var intact =
+                intact(request, report).placements().stream()
+                        .map(at -> report.on(at.host()))
+                        .toList();
+        if (!started(incarnation, report) && intact.size() < request.placements().size()) {
+            if (!report.unstaged(request).isEmpty()) {
+                return Phase.STAGE;
+            }
+            return report.hosts().stream()
+                            .anyMatch(at ->
+                                    !at.incarnation().equals(incarnation)
+                                            && at.activity() != Activity.STOPPED)
+                    ? Phase.STOP
+                    : Phase.SWAP;
+        }
+        var finished = intact.stream().allMatch(at -> at.stage() == Stage.FINISHED);
+        if (intact.size() <= request.placements().size() / 2) {
+            return finished ? Phase.DONE : Phase.LOST;
+        }
+        if (finished && !unverified) {
+            return Phase.DONE;
+        }
+        if (intact.stream().anyMatch(at -> at.activity() != Activity.SERVING)) {
+            return Phase.START;
+        }
+        return unverified ? Phase.VERIFY : Phase.PUBLISH;
+    }
+
+    /// Returns the request without the members that lack its data or are unreachable.
+    public static Intent.Restore intact(Intent.Restore request, TargetReport report) {
+        return new Intent.Restore(
+                request.incarnation(),
+                request.placements().stream()
+                        .filter(at -> report.on(at.host()).has(request.incarnation()))
+                        .toList());
+    }
+
+    private static boolean started(String incarnation, TargetReport report) {
+        return report.hosts().stream()
+                .anyMatch(at -> at.incarnation().equals(incarnation) && at.started());
+    }
+
+    /// Decides whether a request resumes the unfinished replacement. A quorum recovery resumes any
+    /// replacement, because that loses nothing more.
+    ///
+    /// @param record the result of [#current]
+    /// @param snapshot whether the snapshot of the record's incarnation exists
+    public static Course course(
+            ClusterRecord record, TargetReport report, Request asked, boolean snapshot) {
+        if (record.state() != State.RESTORING
+                || !(asked.equals(record.inPlace().orElseThrow().request())
+                        || asked.equals(Request.RECOVERY))) {
+            return Course.BEGIN;
+        }
+        var request = record.restore();
+        return switch (next(request, report, snapshot)) {
+            case STAGE, STOP, SWAP ->
+                    snapshot
+                                    && mayInstall(request, report)
+                                    && request.placements().stream()
+                                            .allMatch(at ->
+                                                    report.on(at.host()).stage() != Stage.UNKNOWN)
+                            ? Course.RESUME
+                            : Course.BEGIN;
+            case START, VERIFY, PUBLISH -> Course.RESUME;
+            case LOST ->
+                    asked.kind() == Request.Kind.RECOVERY || !mayHaveServed(record, report)
+                            ? Course.BEGIN
+                            : Course.REFUSE;
+            // A record that was derived from the hosts has no members to resume with.
+            case DONE -> request.placements().isEmpty() ? Course.BEGIN : Course.RESUME;
+        };
+    }
+
+    /// Requires proof that no quorum of the new members has existed. Empty hosts are no proof: they
+    /// may have been wiped after they served, and the same incarnation would reuse their revisions.
+    static boolean mayInstall(Intent.Restore request, TargetReport report) {
+        var incarnation = request.incarnation();
+        return report.staged().containsValue(incarnation)
+                || mostNeverStarted(request, report)
+                || request.placements().stream()
+                        .map(at -> report.on(at.host()).incarnation())
+                        .anyMatch(found -> !found.isEmpty() && !found.equals(incarnation));
+    }
+
+    private static boolean mostNeverStarted(Intent.Restore request, TargetReport report) {
+        long never =
+                request.placements().stream()
+                        .map(at -> report.on(at.host()))
+                        .filter(at ->
+                                at.incarnation().equals(request.incarnation()) && !at.started())
+                        .count();
+        return 2 * never >= request.placements().size();
+    }
+
+    /// Returns whether clients may have written to the record's incarnation.
+    public static boolean mayHaveServed(ClusterRecord record, TargetReport report) {
+        return record.state() != State.RESTORING
+                || (started(record.incarnation(), report)
+                        && !mostNeverStarted(record.restore(), report));
+    }
+
+    /// Returns the state that a new replacement replaces, and that its undo returns to. A
+    /// replacement that never served has no state of its own.
+    ///
+    /// @param saved the backup of the record's incarnation that was just taken
+    public static Previous replaced(
+            ClusterRecord record, TargetReport report, Optional<String> saved) {
+        return mayHaveServed(record, report)
+                ? new Previous(record.incarnation(), saved)
+                : record.inPlace().orElseThrow().previous();
+    }
+
+    /// Returns the state whose best copy an undo or a quorum recovery restores. Returns empty for a
+    /// restore, which names its source, and for an undo of a cluster that was never replaced.
+    public static Optional<Previous> source(
+            ClusterRecord record, TargetReport report, Request asked) {
+        return switch (asked.kind()) {
+            case RESTORE -> Optional.empty();
+            case RECOVERY -> Optional.of(replaced(record, report, Optional.empty()));
+            // An undo that starts over keeps its source, instead of undoing itself.
+            case UNDO ->
+                    record.inPlace()
+                            .map(last ->
+                                    last.request().equals(asked) && !mayHaveServed(record, report)
+                                            ? last.source().orElseThrow()
+                                            : last.previous());
+        };
+    }
+
+    /// Returns the record as the hosts and the backups show it: with the newest incarnation, and
+    /// `ACTIVE` if nothing remains of its replacement.
+    ///
+    /// @param backedUp incarnations that the backup store knows; may be incomplete
+    /// @param snapshot whether the snapshot of the record's incarnation exists
+    public static ClusterRecord current(
+            ClusterRecord record, TargetReport report, Set<String> backedUp, boolean snapshot) {
+        if (record.state() != State.ACTIVE && record.state() != State.RESTORING) {
+            return record;
+        }
+        var served = served(report, backedUp);
+        var newest =
+                Stream.of(
+                                Stream.of(record.incarnation()),
+                                served.stream(),
+                                report.hosts().stream()
+                                        .map(Copy::incarnation)
+                                        .filter(found -> !found.isEmpty()))
+                        .flatMap(each -> each)
+                        .max(Incarnations.ORDER)
+                        .orElseThrow();
+        var known = newest.equals(record.incarnation());
+        var next = known ? record : unrecorded(record, report, newest, served);
+        if (next.state() != State.RESTORING) {
+            return next;
+        }
+        var done =
+                started(newest, report)
+                        ? next(next.restore(), report, known && snapshot) == Phase.DONE
+                        : served.contains(newest);
+        return done ? next.in(State.ACTIVE) : next;
+    }
+
+    /// Returns the incarnations that are known to have had a quorum.
+    private static Set<String> served(TargetReport report, Set<String> backedUp) {
+        var served = new HashSet<>(backedUp);
+        var once = new HashSet<String>();
+        Stream.concat(report.hosts().stream(), report.quarantined().stream())
+                .filter(Copy::started)
+                .filter(copy -> copy.stage() == Stage.FINISHED || !once.add(copy.incarnation()))
+                .forEach(copy -> served.add(copy.incarnation()));
+        return served;
+    }
+
+    /// Describes a replacement that the record does not know. Ordinary repair can complete it for
+    /// managed members, but not for those of an external cluster.
+    private static ClusterRecord unrecorded(
+            ClusterRecord record, TargetReport report, String incarnation, Set<String> served) {
+        var recorded = replaced(record, report, Optional.empty());
+        var previous =
+                served.stream()
+                        .filter(other -> !other.equals(incarnation))
+                        .filter(other ->
+                                Incarnations.ORDER.compare(other, recorded.incarnation()) > 0)
+                        .max(Incarnations.ORDER)
+                        .map(other -> new Previous(other, Optional.empty()))
+                        .orElse(recorded);
+        var placements =
+                report.hosts().stream()
+                        .filter(_ -> record.external())
+                        .map(at -> new Placement(at.host(), at.member()))
+                        .toList();
+        var command = record.external() ? "restore undo -c " : "dr recover-quorum -c ";
+        return record.restoring(
+                incarnation,
+                "",
+                new InPlace(
+                        Incarnations.began(incarnation),
+                        Request.UNKNOWN,
+                        command + record.name(),
+                        placements,
+                        0,
+                        0,
+                        previous,
+                        Optional.empty()));
+    }
+}

@@ -1,0 +1,168 @@
+package dev.quorate.restore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.snapshot.rebuild.RebuildResult;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.replace.DataSource;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.restore.install.EtcdutlRestore;
+import dev.quorate.restore.verify.RestoreVerification;
+import dev.quorate.restore.verify.RestoreVerifier;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// The snapshot file of an in-place restore, in the cluster's scratch directory.
+public final class SnapshotSource implements DataSource, Closeable {
+    private final Cluster cluster;
+    private final EtcdBinaries binaries;
+
+    /// Has a temporary name until [#keep], so that the file of a killed command is cleaned up.
+    private Path file;
+
+    private boolean kept = true;
+    private Optional<RebuildResult> rebuilt = Optional.empty();
+    private Optional<RestoreVerification> verification = Optional.empty();
+
+    /// Opens the snapshot that was kept for the record's incarnation. It may not exist.
+    public SnapshotSource(Cluster cluster, EtcdBinaries binaries) throws IOException {
+        this.cluster = cluster;
+        this.binaries = binaries;
+        this.file = cluster.state().snapshot(cluster.record().incarnation());
+    }
+
+    /// Builds and verifies a new snapshot.
+    ///
+    /// @param hosts the hosts in the spec that receive it, if any
+    public void build(SnapshotRebuilder source, List<HostSpec> hosts, TransferListener transfer)
+            throws IOException, InterruptedException {
+        var scratch = ScratchDirectory.at(cluster.state().scratch());
+        file = scratch.newFile();
+        kept = false;
+        // The data for servers is prepared here, for one at a time.
+        var places = new ArrayList<Path>();
+        for (var host : hosts) {
+            if (host.local()) {
+                places.add(workDirectory(host));
+            }
+        }
+        if (places.isEmpty() || places.size() < hosts.size()) {
+            places.add(scratch.directory());
+        }
+        new DiskSpaceCheck(source.bytesMax(), scratch.directory(), places).requireSpace();
+        rebuilt =
+                Optional.of(source.writeTo(file, scratch, scratch, transfer).snapshot().rebuilt());
+    }
+
+    private EtcdutlRestore tool() {
+        return new EtcdutlRestore(binaries, file);
+    }
+
+    @Override
+    public EtcdBinaries binaries() {
+        return binaries;
+    }
+
+    @Override
+    public long memberBytes() throws IOException {
+        long bytes = Files.size(file);
+        return DiskSpaceCheck.bytesFor(bytes, 1) - bytes;
+    }
+
+    @Override
+    public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+            throws IOException, InterruptedException {
+        return tool().prepare(member, peers, incarnation, near);
+    }
+
+    @Override
+    public Path workDirectory(HostSpec host) throws IOException {
+        return tool().workDirectory(host);
+    }
+
+    @Override
+    public void delete(String member, Path near) throws IOException, InterruptedException {
+        tool().delete(member, near);
+    }
+
+    @Override
+    public void keep(String incarnation) throws IOException {
+        DurableFiles.rename(file, cluster.state().snapshot(incarnation));
+        file = cluster.state().snapshot(incarnation);
+        kept = true;
+    }
+
+    @Override
+    public void delete(String incarnation) throws IOException {
+        Files.deleteIfExists(cluster.state().snapshot(incarnation));
+    }
+
+    @Override
+    public void verify() throws IOException, InterruptedException {
+        var report = rebuilt.isPresent() ? rebuilt.get().report() : read();
+        var expected =
+                new RebuildResult(
+                        file,
+                        report.revision(),
+                        report.compactRevision(),
+                        report.hashKv(),
+                        report,
+                        0,
+                        List.of());
+        // The target has already confirmed that every member is of the new incarnation.
+        verification = Optional.of(new RestoreVerifier("", expected).verify(cluster));
+    }
+
+    /// Returns the result of [#verify], or empty if it has not run.
+    public Optional<RestoreVerification> verification() {
+        return verification;
+    }
+
+    private SnapshotReport read() throws IOException, InterruptedException {
+        try (var snapshot = SnapshotFile.open(file)) {
+            return switch (snapshot.verify(TrailerRule.REQUIRED)) {
+                case SnapshotVerdict.Intact(var report) -> report;
+                case SnapshotVerdict.Corrupt(var findings) ->
+                        throw new OperatorException(
+                                Failure.MISMATCH,
+                                ErrorCode.SNAPSHOT_CORRUPT,
+                                "cannot verify the restored members: %s is corrupt: %s"
+                                        .formatted(file, findings.getFirst()),
+                                "The restored members were not changed.",
+                                "rm %s  # the restore then finishes without this comparison"
+                                        .formatted(file));
+            };
+        }
+    }
+
+    /// Deletes the files of a managed cluster's unfinished restore on this machine. They are as
+    /// large as the database.
+    public void removePartialFiles() throws IOException, InterruptedException {
+        Files.deleteIfExists(file);
+        Restorer.cleanUp(tool(), cluster.spec(), cluster.record().restore().placements());
+    }
+
+    /// Deletes a snapshot that was built and not kept.
+    @Override
+    public void close() throws IOException {
+        if (!kept) {
+            Files.deleteIfExists(file);
+        }
+    }
+}
