@@ -86,6 +86,7 @@ import dev.quorate.cli.member.QuarantineListCommand;
 import dev.quorate.cli.member.QuarantinePurgeCommand;
 import dev.quorate.cli.restore.DrCommand;
 import dev.quorate.cli.restore.DrDrillCommand;
+import dev.quorate.cli.restore.DrRecoverManagerCommand;
 import dev.quorate.cli.restore.DrRecoverQuorumCommand;
 import dev.quorate.cli.restore.DrRunbookCommand;
 import dev.quorate.cli.restore.DrStatusCommand;
@@ -261,6 +262,7 @@ final class Commands {
                 "dr",
                 DrCommand::new,
                 new Verb("recover-quorum", DrRecoverQuorumCommand::new),
+                new Verb("recover-manager", DrRecoverManagerCommand::new),
                 new Verb("drill", DrDrillCommand::new),
                 new Verb("status", DrStatusCommand::new),
                 new Verb("runbook", DrRunbookCommand::new));

@@ -19,6 +19,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Implements `quorate cluster plan`.
 @Command(
@@ -56,10 +57,10 @@ public final class ClusterPlanCommand extends BaseCommand {
                                 dryRun,
                                 output.format,
                                 caller())
-                        .apply(cluster, file, null);
+                        .apply(cluster, file, List.of(), null);
             }
             AppContext.requireNotDestroyed(cluster);
-            var plan = service.planApply(cluster, file, terminal);
+            var plan = service.planApply(cluster, file, List.of(), terminal);
             PlanView.printDryRun(terminal, plan, output.format);
             ClusterApplyCommand.printDrift(terminal, cluster.name(), service.flagDrift(plan));
         }

@@ -2,6 +2,7 @@ package dev.quorate.cli.command;
 
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.backup.EscrowService;
 
 import org.jspecify.annotations.Nullable;
 
@@ -39,9 +40,25 @@ public abstract class BaseCommand implements Callable<Integer> {
         return app;
     }
 
-    /// Closes what [#app] has opened. This is called after the command has run.
+    /// Returns whether this run may change a cluster's spec, record or keys. Such commands have
+    /// `--dry-run`, unless they override this.
+    protected boolean changesState() {
+        var dryRun = spec.findOption("--dry-run");
+        return dryRun != null && !dryRun.<Boolean>getValue();
+    }
+
+    /// Updates the escrows and closes what [#app] has opened. This is called after the command has
+    /// run, even if it failed.
     public final synchronized void finish() {
-        if (app != null) {
+        if (app == null) {
+            return;
+        }
+        var clock = app.clock();
+        try {
+            app.openedState()
+                    .filter(_ -> changesState())
+                    .ifPresent(state -> new EscrowService(state, clock).updateAll(terminal()));
+        } finally {
             app.close();
         }
     }
