@@ -24,7 +24,7 @@ class LossAuditTest {
     @Test
     void planWithoutAStatementOfLossCoversNothing() {
         audit.confirmed(
-                "Target     revision 5\nData loss  none recorded\nDiscards   0 revisions\n", 7);
+                "Target     revision 5\nData loss  none recorded\n", 7);
 
         assertThat(audit.unannounced(Map.of("b", 7L), Map.of())).containsExactly(7L);
     }
