@@ -55,7 +55,7 @@ public record ClusterService(AppContext app) {
                         ? cluster.spec()
                         : new SpecLoader(app, progress).readChange(file, cluster);
         var command = "cluster apply -c " + cluster.name();
-        var plan = new ChangeService(app).plan(cluster, new Intent.Reconcile(), desired, command);
+        var plan = new ChangeService(app).plan(cluster, new Intent.Reconcile(), desired.withEscrow(escrow), command);
         if (file == null
                 && plan.preview().steps().stream()
                         .anyMatch(next -> next.step() instanceof PlanStep.RemoveMember)) {
@@ -73,17 +73,8 @@ public record ClusterService(AppContext app) {
         }
         return new RolloutService(app)
                 .withFlags(
-<<<<<<< HEAD
-                        plan,
-=======
-                        new ChangeService(app)
-                                .plan(
-                                        cluster,
-                                        new Intent.Reconcile(),
-                                        desired.withEscrow(escrow),
-                                        command),
->>>>>>> wt-escrow
-                        file == null
+plan,
+file == null
                                 ? command
                                 : command + " -f " + ShellText.quoted(file.toString()));
     }
