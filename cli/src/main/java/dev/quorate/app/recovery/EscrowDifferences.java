@@ -82,10 +82,12 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
                                         spec.name()));
             }
         }
-        if (status.confirmed() && status.quorum().voters() < spec.members()) {
+        // An even number is the middle of an interrupted change, and `cluster scale` refuses it.
+ int voters = status.quorum().voters();
+ if (status.confirmed() && voters < spec.members() && voters % 2 == 1) {
             warnings.add(
                     "the cluster has fewer voters than the spec; if that is intended, run: quorate cluster scale %d -c %s"
-                            .formatted(status.quorum().voters(), spec.name()));
+                            .formatted(voters, spec.name()));
         }
         var ca = SnapshotBackup.pem(cluster.pki().clientCaCertificate());
         if (later.filter(found -> !ca.equals(found.caCertificates().get("client"))).isPresent()

@@ -148,7 +148,14 @@ public record StatusService(AppContext app) {
         // Recording a member ID is bookkeeping, not a repair.
         var repairsNothing =
                 preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
-        var outdated = OutdatedSpec.of(cluster, view).filter(_ -> view.quorum().held());
+        if (preview.end() instanceof Refuse refuse && refuse.code() == ErrorCode.STRAY_LEARNER) {
+ // A repair has no use for the learner of an interrupted replacement.
+ var open = cluster.state().journal().open().filter(each -> each.intent() instanceof Intent.Replace);
+ if (open.isPresent()) {
+ return new Diagnosis(stopped, Optional.of("quorate ops resume " + open.get().id()));
+ }
+ }
+ var outdated = OutdatedSpec.of(cluster, view).filter(_ -> view.quorum().held());
         return new Diagnosis(
                 stopped,
                 outdated.isPresent()
