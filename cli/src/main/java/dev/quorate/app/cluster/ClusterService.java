@@ -46,14 +46,16 @@ public record ClusterService(AppContext app) {
     /// Plans reconciling the cluster with a spec.
     ///
     /// @param file a changed spec; null for the stored one
-    public ChangePlan planApply(Cluster cluster, @Nullable Path file, ProgressListener progress)
+    /// @param escrow escrow recipients to add
+    public ChangePlan planApply(
+            Cluster cluster, @Nullable Path file, List<String> escrow, ProgressListener progress)
             throws IOException, InterruptedException {
         var desired =
                 file == null
                         ? cluster.spec()
                         : new SpecLoader(app, progress).readChange(file, cluster);
         var command = "cluster apply -c " + cluster.name();
-        var plan = new ChangeService(app).plan(cluster, new Intent.Reconcile(), desired, command);
+        var plan = new ChangeService(app).plan(cluster, new Intent.Reconcile(), desired.withEscrow(escrow), command);
         if (file == null
                 && plan.preview().steps().stream()
                         .anyMatch(next -> next.step() instanceof PlanStep.RemoveMember)) {
@@ -71,8 +73,8 @@ public record ClusterService(AppContext app) {
         }
         return new RolloutService(app)
                 .withFlags(
-                        plan,
-                        file == null
+plan,
+file == null
                                 ? command
                                 : command + " -f " + ShellText.quoted(file.toString()));
     }

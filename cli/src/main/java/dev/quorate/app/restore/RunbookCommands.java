@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 /// identity file.
 record RunbookCommands(RunbookFacts facts) {
     static final String IDENTITY = "FILE";
+    static final String RECOVERY = "ESCROW_IDENTITY";
 
     /// Builds `quorate NOUN VERB ... -c NAME`.
     String cluster(String command) {
@@ -47,6 +48,23 @@ record RunbookCommands(RunbookFacts facts) {
                 line(cluster("backup list"), List.of(store)),
                 elsewhere("plan", store, trust),
                 elsewhere("run", store, trust));
+    }
+
+    /// Builds the command that recovers the state from the escrow, on any machine.
+    String recoverManager() {
+        var store =
+                facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
+        return line(
+                cluster("dr recover-manager"),
+                List.of(store, List.of("--identity", RECOVERY, "--trust", facts.fingerprint())));
+    }
+
+    /// Builds the commands that recover the state and then the cluster on empty hosts.
+    List<String> recoverAll() {
+        var quorum = line(cluster("dr recover-quorum"), List.of(identity()));
+        return onServers()
+                ? List.of(recoverManager(), cluster("host trust"), quorum)
+                : List.of(recoverManager(), quorum);
     }
 
     /// Builds the command that restores the latest point in place.
