@@ -1,5 +1,8 @@
 package dev.quorate.tests.servers;
 
+import java.util.List;
+import dev.quorate.tests.hosts.TestHost;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -68,7 +71,7 @@ class ServerRecoveryIT {
 
             var recover = "dr recover-quorum -c prod --confirm prod";
             var override = " --override unreachable-hosts --reason lost";
-            run(recover).expectRefusal(6, "h1", "h2", recover + override);
+            run(recover).expectRefusal(6, "h1", "h2", "quorate dr recover-quorum -c prod --override unreachable-hosts --reason REASON");
             assertThat(run(recover + override).expect(0).err())
                     .contains("prod-4 on h3, prod-5 on h4", "quorate cluster scale 3 -c prod");
             writer.verifyAllPresent(cluster);
@@ -104,6 +107,56 @@ class ServerRecoveryIT {
         }
         run("cluster scale 3 -c prod --yes").expect(0);
         assertThat(value(cluster, cluster.endpoints().getLast())).isEqualTo("new");
+    }
+
+    @Test
+    void recoversServersThatMovedToOtherAddressesWithTheirDisks() throws Exception {
+        var fleet = Fleet.shared().reset();
+        var cluster = fleet.create(quorate, "prod", 3, 3);
+        cluster.etcdctl(cluster.endpoints().getFirst(), "put", "config", "not backed up");
+        var spec = fleet.spec("prod", 3, 3);
+        var moved = List.of(fleet.host(1), fleet.host(2), fleet.host(3));
+        try {
+            for (var host : moved) {
+                var address = host.address().replaceFirst("\\.(\\d+)$", ".1$1");
+                host.succeed(
+                        "systemctl stop %s; link=$(ip -o -4 addr show to %s | cut -d ' ' -f 2); ip addr del %2$s/24 dev $link; ip addr add %s/24 dev $link; systemctl start --no-block %1$s"
+                                .formatted(Fleet.unit("prod"), host.address(), address));
+                spec = spec.replace(host.address() + ",", address + ",");
+            }
+            var file = Fleet.file(quorate, spec);
+            var recover = "dr recover-quorum -c prod --confirm prod -f " + file;
+
+            run("dr recover-quorum -c prod").expectRefusal(6, "dr recover-quorum -c prod -f SPEC");
+            run(recover).expectRefusal(15, "quorate host trust -f " + file);
+            run("host trust --yes -f " + file).expect(0);
+            run(recover).expect(0);
+
+            var status = cluster.status();
+            assertThat(ManagedCluster.each(status, "state")).containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+            assertThat(status.toString()).doesNotContain("SshUnreachable");
+            assertThat(cluster.endpoints()).allMatch(endpoint -> endpoint.host().matches(".*\\.11[1-3]"));
+            assertThat(value(cluster, cluster.endpoints().getFirst())).isEqualTo("not backed up");
+        } finally {
+            moved.forEach(TestHost::kill);
+        }
+    }
+
+    @Test
+    void recoversOntoNewHostsAfterAllWereLost() throws Exception {
+        var fleet = Fleet.shared().reset();
+        var cluster = fleet.create(quorate, "prod", 1, 1);
+        cluster.etcdctl(cluster.endpoints().getFirst(), "put", "config", "backed up");
+        run("backup now -c prod").expect(0);
+        fleet.host(1).kill();
+        var spec = fleet.spec("prod", 1, 1).replace(fleet.host(1).address(), fleet.host(4).address());
+        var recover = "dr recover-quorum -c prod -f " + Fleet.file(quorate, spec);
+
+        run(recover).expectRefusal(6, "h1-old", recover + " --override unreachable-hosts --reason REASON");
+        run(recover + " --confirm prod --override unreachable-hosts --reason lost").expect(0);
+
+        assertThat(cluster.status().toString()).contains("HEALTHY").doesNotContain("h1-old");
+        assertThat(value(cluster, cluster.endpoints().getFirst())).isEqualTo("backed up");
     }
 
     private static String value(ManagedCluster cluster, Endpoint endpoint) throws Exception {

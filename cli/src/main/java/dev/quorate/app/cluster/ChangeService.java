@@ -44,6 +44,10 @@ public record ChangeService(AppContext app) {
             throws IOException, InterruptedException {
         AppContext.requireNotDestroyed(cluster);
         OperationLock.awaitFree(cluster, lockTimeout, progress);
+        if (cluster.record().state() == State.RESTORING) {
+            // This recognizes a restore that has finished.
+            var _ = cluster.observe(AppContext.PROBE_TIMEOUT);
+        }
     }
 
     /// Plans a change that keeps the stored spec.

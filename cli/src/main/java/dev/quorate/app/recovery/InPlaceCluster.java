@@ -64,8 +64,8 @@ record InPlaceCluster(
             AppContext app, Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
         app.stateDirectory().sharing().requireStoppable(cluster.spec());
-        new ChangeService(app).awaitReady(cluster, options.timeouts().lock(), progress);
         var found = cluster.record();
+ new ChangeService(app).awaitReady(cluster, options.timeouts().lock(), progress);
         var stored = cluster.spec();
         var view = observe(cluster);
         var spec = new Relocation(app, cluster, view, progress).spec(options.specFile());

@@ -1,5 +1,8 @@
 package dev.quorate.app.status;
 
+import dev.quorate.app.AppContext;
+import dev.quorate.restore.kubeadm.ControlPlaneReport;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -22,6 +25,15 @@ public final class IncompleteLifecycle {
     public static Optional<Refuse> of(Cluster cluster) throws IOException {
         var bootstrap = unfinishedBootstrap(cluster);
         return bootstrap.isPresent() ? bootstrap : unfinishedDestroy(cluster);
+    }
+
+    /// Like [#requireNotRestoring], but first checks whether the restore has finished.
+    public static void requireRestored(AppContext app, Cluster cluster) throws IOException, InterruptedException {
+        if (cluster.record().state() == State.RESTORING) {
+            ControlPlaneReport.catchUp(cluster, app.stateRoot());
+            var _ = cluster.observe(AppContext.PROBE_TIMEOUT);
+            requireNotRestoring(cluster.record());
+        }
     }
 
     /// Refuses during an unfinished in-place restore. The record already names the new incarnation,

@@ -35,7 +35,7 @@ public final class BackupNowCommand extends RepositoryCommand {
                                 "No backup was created unless the upload completed. Existing"
                                         + " backups are unchanged.");
                 var scope = openForWriting()) {
-            IncompleteLifecycle.requireNotRestoring(scope.cluster().orElseThrow().record());
+            IncompleteLifecycle.requireRestored(app(), scope.cluster().orElseThrow());
             var service = new BackupService(app(), scope);
             var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();
