@@ -135,7 +135,7 @@ class ServerRecoveryIT {
             var status = cluster.status();
             assertThat(ManagedCluster.each(status, "state")).containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
             assertThat(status.toString()).doesNotContain("SshUnreachable");
-            assertThat(cluster.endpoints()).allMatch(endpoint -> endpoint.host().matches(".*\\.11[1-3]"));
+            assertThat(cluster.endpoints()).allMatch(endpoint -> endpoint.address().matches(".*\\.11[1-3]"));
             assertThat(value(cluster, cluster.endpoints().getFirst())).isEqualTo("not backed up");
         } finally {
             moved.forEach(TestHost::kill);
