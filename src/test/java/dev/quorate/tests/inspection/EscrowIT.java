@@ -256,6 +256,11 @@ class EscrowIT {
             assertThat(next.home().resolve("clusters/untrusted")).doesNotExist();
             run(next, "backup now -c b").expect(0);
             run(next, "backup verify --all -c b").expect(0);
+
+            DurableFiles.deleteTree(next.home());
+            Files.delete(etcd.keyFile());
+            assertThat(recover(trust + " -c a").expect(0).err())
+                    .contains(etcd.keyFile() + " is missing on this machine");
         }
     }
 

@@ -181,7 +181,7 @@ class SharedStateCommandsIT {
                         .replace("ESCROW_IDENTITY", directory.resolve("recovery").toString());
         var recovered =
                 machine("c", state.variables("shared-recovered")).succeed(command.split(" "));
-        assertThat(recovered.err()).contains("clusters/prod/password is missing on this machine");
+        assertThat(recovered.out()).contains("Recovered cluster \"prod\"", "HEALTHY");
         machine("d", state.variables("shared-recovered"))
                 .succeed(
                         "backup",

@@ -91,7 +91,7 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
         if (later.filter(found -> !ca.equals(found.caCertificates().get("client"))).isPresent()
                 || status.members().stream()
                         .flatMap(member -> member.problem().stream())
-                        .anyMatch(problem -> problem.matches("(?is).*(certificate|PKIX).*"))) {
+                        .anyMatch(problem -> problem.contains("TLS failed"))) {
             warnings.add(
                     "the members may use other CAs than the escrow has; if they were rotated later,"
                             + " recover a newer copy of the escrow or of the state");
