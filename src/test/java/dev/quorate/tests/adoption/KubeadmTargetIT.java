@@ -1,16 +1,17 @@
 package dev.quorate.tests.adoption;
 
-import org.junit.jupiter.api.AfterEach;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.DataTarget;
-import dev.quorate.tests.restores.DataTargetContract;
-import java.time.InstantSource;
-import dev.quorate.tests.hosts.KubeadmCluster;
+import dev.quorate.restore.kubeadm.ControlPlane;
 import dev.quorate.restore.kubeadm.KubeadmTarget;
+import dev.quorate.tests.hosts.KubeadmCluster;
+import dev.quorate.tests.restores.DataTargetContract;
+
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
-import dev.quorate.restore.kubeadm.ControlPlane;
+import java.time.InstantSource;
 
 /// Runs the contract on a kubeadm control plane.
 @Tag("full")
@@ -32,6 +33,11 @@ class KubeadmTargetIT extends DataTargetContract {
 
     @Override
     protected DataTarget open(Cluster cluster) throws Exception {
-        return new KubeadmTarget(cluster, ControlPlane.read(cluster, quorate.home()), OPTIONS, InstantSource.system(), _ -> {});
+        return new KubeadmTarget(
+                cluster,
+                ControlPlane.read(cluster, quorate.home()),
+                OPTIONS,
+                InstantSource.system(),
+                _ -> {});
     }
 }

@@ -1,43 +1,45 @@
 package dev.quorate.tests.restores;
 
-import dev.quorate.app.AppContext;
-import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.replace.DataSource;
-import dev.quorate.manager.replace.DataTarget;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.util.HashMap;
-import dev.quorate.manager.state.LockManager.HeldLock;
-import dev.quorate.manager.spec.value.Incarnations;
-import java.time.Instant;
-import java.time.InstantSource;
-import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.manager.control.ManagedTarget;
-import java.util.Map;
-import dev.quorate.manager.control.OperationListener;
-import java.util.Optional;
-import java.nio.file.Path;
-import dev.quorate.app.ProgressListener;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import dev.quorate.manager.replace.ReplacementPlanner;
-import dev.quorate.restore.SnapshotSource;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.replace.DataSource;
+import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.ReplacementPlanner;
+import dev.quorate.manager.spec.value.Incarnations;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.SnapshotSource;
 import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 
 /// The behavior that [ReplacementPlanner] relies on, for every [DataTarget].
 public abstract class DataTargetContract {
     protected static final ManagedTarget.Options OPTIONS =
-            new ManagedTarget.Options("restore", "test", Duration.ofMinutes(15), false, OperationListener.none());
+            new ManagedTarget.Options(
+                    "restore", "test", Duration.ofMinutes(15), false, OperationListener.none());
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 
     @RegisterExtension protected final Quorate quorate = Quorate.forEachTest();
@@ -53,20 +55,41 @@ public abstract class DataTargetContract {
         start();
         var app = new AppContext(environment(), InstantSource.system());
         try (var cluster = app.open("prod");
-                var keys = KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
+                var keys =
+                        KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
             var file = directory.resolve("snapshot.db");
             keys.put("contract", "restored".getBytes(StandardCharsets.UTF_8));
             quorate.succeed("backup", "now", "-c", "prod");
-            quorate.succeed("restore", "run", "-c", "prod", "--latest", "--to-file", file.toString());
+            quorate.succeed(
+                    "restore", "run", "-c", "prod", "--latest", "--to-file", file.toString());
             var target = open(cluster);
             var old = cluster.record().incarnation();
-            var incarnation = Incarnations.after(old, app.clusters().incarnation("prod"), Instant.now());
+            var incarnation =
+                    Incarnations.after(old, app.clusters().incarnation("prod"), Instant.now());
             var request = target.plan(incarnation, target.version()).request();
-            Files.copy(file, cluster.state().scratch().resolve(cluster.state().snapshot(incarnation)));
-            cluster.state().write(cluster.record().restoring(incarnation, "",
-                    new ClusterRecord.InPlace(Instant.now(), Request.UNKNOWN, "restore", request.placements(), 0, 0, new ClusterRecord.Previous(old, Optional.empty()), Optional.empty())));
+            Files.copy(
+                    file, cluster.state().scratch().resolve(cluster.state().snapshot(incarnation)));
+            cluster.state()
+                    .write(
+                            cluster.record()
+                                    .restoring(
+                                            incarnation,
+                                            "",
+                                            new ClusterRecord.InPlace(
+                                                    Instant.now(),
+                                                    Request.UNKNOWN,
+                                                    "restore",
+                                                    request.placements(),
+                                                    0,
+                                                    0,
+                                                    new ClusterRecord.Previous(
+                                                            old, Optional.empty()),
+                                                    Optional.empty())));
             try (var lock = cluster.lock(Role.OPERATION, "restore", "test");
-                    var source = new SnapshotSource(cluster, app.binaries(target.version(), ProgressListener.NONE))) {
+                    var source =
+                            new SnapshotSource(
+                                    cluster,
+                                    app.binaries(target.version(), ProgressListener.NONE))) {
                 stagesAndDiscardsWhileOldMembersRun(target, request, source, lock, old);
                 advancesThroughThePhases(target, request, source, lock);
             }
@@ -76,14 +99,17 @@ public abstract class DataTargetContract {
             assertThat(report.runs(old)).isFalse();
             assertThat(report.staged()).isEmpty();
             var quarantined = report.copiesOf(old);
-            assertThat(quarantined).hasSameSizeAs(request.placements()).allMatch(copy -> copy.quarantine().isPresent());
+            assertThat(quarantined)
+                    .hasSameSizeAs(request.placements())
+                    .allMatch(copy -> copy.quarantine().isPresent());
             target.fetch(quarantined.getFirst(), directory.resolve("member"));
             assertThat(directory.resolve("member/snap/db")).isNotEmptyFile();
             assertThat(directory.resolve("member/wal")).isNotEmptyDirectory();
 
             // As on a manager that was recovered from an escrow.
             Files.delete(cluster.state().snapshot(incarnation));
-            assertThat(quorate.run("cluster", "status", "prod", "--deadline", "10s").out()).contains("HEALTHY");
+            assertThat(quorate.run("cluster", "status", "prod", "--deadline", "10s").out())
+                    .contains("HEALTHY");
             assertThat(cluster.record().state()).isEqualTo(ClusterRecord.State.ACTIVE);
         }
     }
@@ -95,7 +121,8 @@ public abstract class DataTargetContract {
     }
 
     private static void stagesAndDiscardsWhileOldMembersRun(
-            DataTarget target, Intent.Restore request, DataSource source, HeldLock lock, String old) throws Exception {
+            DataTarget target, Intent.Restore request, DataSource source, HeldLock lock, String old)
+            throws Exception {
         target.apply(Phase.STAGE, request, source, lock);
         assertThat(ReplacementPlanner.next(request, target.report(), true)).isEqualTo(Phase.STOP);
 
@@ -104,10 +131,13 @@ public abstract class DataTargetContract {
         var report = target.report();
         assertThat(ReplacementPlanner.next(request, report, true)).isEqualTo(Phase.STAGE);
         assertThat(report.runs(old)).isTrue();
-        assertThat(report.copiesOf(old)).hasSameSizeAs(request.placements()).allMatch(copy -> copy.quarantine().isEmpty());
+        assertThat(report.copiesOf(old))
+                .hasSameSizeAs(request.placements())
+                .allMatch(copy -> copy.quarantine().isEmpty());
     }
 
-    private static void advancesThroughThePhases(DataTarget target, Intent.Restore request, DataSource source, HeldLock lock)
+    private static void advancesThroughThePhases(
+            DataTarget target, Intent.Restore request, DataSource source, HeldLock lock)
             throws Exception {
         var unverified = true;
         var phase = Phase.STAGE;

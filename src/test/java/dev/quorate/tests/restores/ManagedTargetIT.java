@@ -1,9 +1,10 @@
 package dev.quorate.tests.restores;
 
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.replace.DataTarget;
-import java.io.IOException;
 import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.replace.DataTarget;
+
+import java.io.IOException;
 
 /// Runs the contract on a local cluster.
 class ManagedTargetIT extends DataTargetContract {

@@ -1,22 +1,23 @@
 package dev.quorate.tests.restores;
 
-import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Directories;
-import dev.quorate.manager.etcd.Endpoint;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import dev.quorate.tests.fixture.Ports;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import dev.quorate.manager.state.directory.StateDirectory;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /// Tests a manager whose state is older than the cluster, and clusters that move to other hosts.
 @Tag("full")
@@ -46,13 +47,18 @@ class OutdatedStateIT {
         run("backup now -c dev").expect(0);
         state.write(unfinished);
         var daemon = quorate.start("daemon", "run", "--listen", "off");
-        assertThat(daemon.awaitCondition(() -> state.record().state() == ClusterRecord.State.ACTIVE)).isTrue();
+        assertThat(
+                        daemon.awaitCondition(
+                                () -> state.record().state() == ClusterRecord.State.ACTIVE))
+                .isTrue();
         daemon.kill();
 
         assertThat(get(cluster)).isEqualTo("later");
-        assertThat(run(restore + " --dry-run").expect(0).err()).contains("has finished. This runs it again");
+        assertThat(run(restore + " --dry-run").expect(0).err())
+                .contains("has finished. This runs it again");
         run("backup release %s -c dev".formatted(saved)).expectRefusal(7, "exist nowhere else");
-        assertThat(run("backup release %s -c dev --yes".formatted(saved)).expect(0).out()).contains("is released");
+        assertThat(run("backup release %s -c dev --yes".formatted(saved)).expect(0).out())
+                .contains("is released");
     }
 
     @Test
@@ -70,7 +76,8 @@ class OutdatedStateIT {
         var status = cluster.status();
         assertThat(status.path("health").asString()).isEqualTo("HEALTHY");
         assertThat(status.path("lineage")).isEqualTo(lineage);
-        assertThat(run("restore undo -c dev --confirm dev").expect(0).err()).contains("Discards   every revision written since the last restore");
+        assertThat(run("restore undo -c dev --confirm dev").expect(0).err())
+                .contains("Discards   every revision written since the last restore");
         assertThat(get(cluster)).isEqualTo("second");
 
         // Now only the store knows of the three replacements.
@@ -91,13 +98,17 @@ class OutdatedStateIT {
         run("cluster upgrade 3.7.3 -c dev --yes").expect(0);
         rollBackState(cluster);
 
-        assertThat(cluster.status().path("next").asString()).contains("cluster upgrade 3.7.3").doesNotContain(VERSION);
-        run("cluster apply -c dev --yes").expectRefusal(6, "may be outdated", "quorate cluster scale 3 -c dev");
+        assertThat(cluster.status().path("next").asString())
+                .contains("cluster upgrade 3.7.3")
+                .doesNotContain(VERSION);
+        run("cluster apply -c dev --yes")
+                .expectRefusal(6, "may be outdated", "quorate cluster scale 3 -c dev");
         run("cluster scale 3 -c dev --yes").expect(0);
         run("cluster upgrade 3.7.3 -c dev --yes").expect(0);
 
         var status = cluster.status();
-        assertThat(ManagedCluster.each(status, "version")).containsExactly("3.7.3", "3.7.3", "3.7.3");
+        assertThat(ManagedCluster.each(status, "version"))
+                .containsExactly("3.7.3", "3.7.3", "3.7.3");
         assertThat(status.toString()).doesNotContain("RolloutIncomplete");
     }
 
@@ -120,17 +131,23 @@ class OutdatedStateIT {
                           members: 1
                           hosts: [{name: local-1, local: true, clientPort: %d, peerPort: %d, dataDir: %s}]
                         """
-                                .formatted(VERSION, port, Ports.free(), cluster.dataDirectory("moved")));
+                                .formatted(
+                                        VERSION,
+                                        port,
+                                        Ports.free(),
+                                        cluster.dataDirectory("moved")));
 
         run("restore run -c dev --latest --in-place --confirm dev -f " + spec).expect(0);
 
         assertThat(cluster.endpoints()).extracting(Endpoint::port).containsExactly(port);
         assertThat(quorate.memberProcesses()).hasSize(1);
         assertThat(get(cluster)).isEqualTo("good");
-        assertThat(run("restore undo -c dev --confirm dev").expect(0).err()).containsPattern("dev-1 +local-1-old +\\d+ +selected");
+        assertThat(run("restore undo -c dev --confirm dev").expect(0).err())
+                .containsPattern("dev-1 +local-1-old +\\d+ +selected");
         assertThat(get(cluster)).isEqualTo("bad");
         assertThat(cluster.endpoints()).extracting(Endpoint::port).containsExactly(port);
-        assertThat(run("cluster apply -c dev --yes").expect(0).err()).contains("local-1-old is no longer managed");
+        assertThat(run("cluster apply -c dev --yes").expect(0).err())
+                .contains("local-1-old is no longer managed");
     }
 
     private void saveState(ManagedCluster cluster) throws Exception {
@@ -146,7 +163,8 @@ class OutdatedStateIT {
     }
 
     private static void copy(Path from, Path to) throws Exception {
-        assertThat(new ProcessBuilder("cp", "-a", from.toString(), to.toString()).start().waitFor()).isZero();
+        assertThat(new ProcessBuilder("cp", "-a", from.toString(), to.toString()).start().waitFor())
+                .isZero();
     }
 
     private CommandRun run(String command) {
@@ -158,6 +176,8 @@ class OutdatedStateIT {
     }
 
     private static String get(ManagedCluster cluster) throws Exception {
-        return cluster.etcdctl(cluster.endpoints().getFirst(), "get", "config", "--print-value-only").strip();
+        return cluster.etcdctl(
+                        cluster.endpoints().getFirst(), "get", "config", "--print-value-only")
+                .strip();
     }
 }

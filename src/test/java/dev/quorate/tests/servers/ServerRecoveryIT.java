@@ -1,8 +1,5 @@
 package dev.quorate.tests.servers;
 
-import java.util.List;
-import dev.quorate.tests.hosts.TestHost;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,12 +8,14 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
+import dev.quorate.tests.hosts.TestHost;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.time.Duration;
+import java.util.List;
 
 /// Tests in-place restore, its undo and quorum recovery on servers.
 @Tag("full")
@@ -71,7 +70,13 @@ class ServerRecoveryIT {
 
             var recover = "dr recover-quorum -c prod --confirm prod";
             var override = " --override unreachable-hosts --reason lost";
-            run(recover).expectRefusal(6, "h1", "h2", "quorate dr recover-quorum -c prod --override unreachable-hosts --reason REASON");
+            run(recover)
+                    .expectRefusal(
+                            6,
+                            "h1",
+                            "h2",
+                            "quorate dr recover-quorum -c prod --override unreachable-hosts"
+                                    + " --reason REASON");
             assertThat(run(recover + override).expect(0).err())
                     .contains("prod-4 on h3, prod-5 on h4", "quorate cluster scale 3 -c prod");
             writer.verifyAllPresent(cluster);
@@ -133,9 +138,11 @@ class ServerRecoveryIT {
             run(recover).expect(0);
 
             var status = cluster.status();
-            assertThat(ManagedCluster.each(status, "state")).containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+            assertThat(ManagedCluster.each(status, "state"))
+                    .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
             assertThat(status.toString()).doesNotContain("SshUnreachable");
-            assertThat(cluster.endpoints()).allMatch(endpoint -> endpoint.address().matches(".*\\.11[1-3]"));
+            assertThat(cluster.endpoints())
+                    .allMatch(endpoint -> endpoint.address().matches(".*\\.11[1-3]"));
             assertThat(value(cluster, cluster.endpoints().getFirst())).isEqualTo("not backed up");
         } finally {
             moved.forEach(TestHost::kill);
@@ -149,10 +156,13 @@ class ServerRecoveryIT {
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "config", "backed up");
         run("backup now -c prod").expect(0);
         fleet.host(1).kill();
-        var spec = fleet.spec("prod", 1, 1).replace(fleet.host(1).address(), fleet.host(4).address());
+        var spec =
+                fleet.spec("prod", 1, 1).replace(fleet.host(1).address(), fleet.host(4).address());
         var recover = "dr recover-quorum -c prod -f " + Fleet.file(quorate, spec);
 
-        run(recover).expectRefusal(6, "h1-old", recover + " --override unreachable-hosts --reason REASON");
+        run(recover)
+                .expectRefusal(
+                        6, "h1-old", recover + " --override unreachable-hosts --reason REASON");
         run(recover + " --confirm prod --override unreachable-hosts --reason lost").expect(0);
 
         assertThat(cluster.status().toString()).contains("HEALTHY").doesNotContain("h1-old");

@@ -55,7 +55,9 @@ public record ClusterService(AppContext app) {
                         ? cluster.spec()
                         : new SpecLoader(app, progress).readChange(file, cluster);
         var command = "cluster apply -c " + cluster.name();
-        var plan = new ChangeService(app).plan(cluster, new Intent.Reconcile(), desired.withEscrow(escrow), command);
+        var plan =
+                new ChangeService(app)
+                        .plan(cluster, new Intent.Reconcile(), desired.withEscrow(escrow), command);
         if (file == null
                 && plan.preview().steps().stream()
                         .anyMatch(next -> next.step() instanceof PlanStep.RemoveMember)) {
@@ -73,8 +75,8 @@ public record ClusterService(AppContext app) {
         }
         return new RolloutService(app)
                 .withFlags(
-plan,
-file == null
+                        plan,
+                        file == null
                                 ? command
                                 : command + " -f " + ShellText.quoted(file.toString()));
     }

@@ -65,7 +65,7 @@ record InPlaceCluster(
             throws IOException, InterruptedException {
         app.stateDirectory().sharing().requireStoppable(cluster.spec());
         var found = cluster.record();
- new ChangeService(app).awaitReady(cluster, options.timeouts().lock(), progress);
+        new ChangeService(app).awaitReady(cluster, options.timeouts().lock(), progress);
         var stored = cluster.spec();
         var view = observe(cluster);
         var spec = new Relocation(app, cluster, view, progress).spec(options.specFile());

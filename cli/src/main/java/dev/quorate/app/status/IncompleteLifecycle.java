@@ -1,11 +1,9 @@
 package dev.quorate.app.status;
 
-import dev.quorate.app.AppContext;
-import dev.quorate.restore.kubeadm.ControlPlaneReport;
-
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterContext;
@@ -13,6 +11,7 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.kubeadm.ControlPlaneReport;
 
 import java.io.IOException;
 import java.util.Optional;
@@ -28,7 +27,8 @@ public final class IncompleteLifecycle {
     }
 
     /// Like [#requireNotRestoring], but first checks whether the restore has finished.
-    public static void requireRestored(AppContext app, Cluster cluster) throws IOException, InterruptedException {
+    public static void requireRestored(AppContext app, Cluster cluster)
+            throws IOException, InterruptedException {
         if (cluster.record().state() == State.RESTORING) {
             ControlPlaneReport.catchUp(cluster, app.stateRoot());
             var _ = cluster.observe(AppContext.PROBE_TIMEOUT);

@@ -1,30 +1,31 @@
 package dev.quorate.manager.replace;
 
-import java.util.ArrayList;
-import dev.quorate.manager.state.ClusterRecord;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.HashMap;
-import dev.quorate.manager.spec.value.Incarnations;
-import java.time.Instant;
-import java.util.List;
-import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.quorate.manager.plan.model.Intent.Placement;
-import java.util.Set;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.ReplacementPlanner.Course;
 import dev.quorate.manager.replace.TargetReport.Activity;
 import dev.quorate.manager.replace.TargetReport.Copy;
 import dev.quorate.manager.replace.TargetReport.Data;
 import dev.quorate.manager.replace.TargetReport.Stage;
+import dev.quorate.manager.spec.value.Incarnations;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /// Describes each of three hosts with a word; see [#copy].
 class ReplacementPlannerTest {
@@ -60,17 +61,30 @@ class ReplacementPlannerTest {
         "wiped wiped wiped, true, DONE"
     })
     void choosesNextPhaseFromTheHosts(String hosts, boolean unverified, Phase expected) {
-        assertThat(ReplacementPlanner.next(RESTORING.restore(), report(hosts), unverified)).isEqualTo(expected);
+        assertThat(ReplacementPlanner.next(RESTORING.restore(), report(hosts), unverified))
+                .isEqualTo(expected);
     }
 
     @Test
     void neverInstallsDataOnceAnyMemberWasStarted() {
-        var words = List.of("old", "stopped+staged", "empty", "unknown", "prepared", "installed", "started", "finished", "wiped");
+        var words =
+                List.of(
+                        "old",
+                        "stopped+staged",
+                        "empty",
+                        "unknown",
+                        "prepared",
+                        "installed",
+                        "started",
+                        "finished",
+                        "wiped");
         for (var first : List.of("started", "serving", "finished", "down", "wiped")) {
             for (var second : words) {
                 for (var third : words) {
                     var hosts = String.join(" ", first, second, third);
-                    assertThat(ReplacementPlanner.next(RESTORING.restore(), report(hosts), true)).as(hosts).isGreaterThan(Phase.SWAP);
+                    assertThat(ReplacementPlanner.next(RESTORING.restore(), report(hosts), true))
+                            .as(hosts)
+                            .isGreaterThan(Phase.SWAP);
                 }
             }
         }
@@ -92,22 +106,27 @@ class ReplacementPlannerTest {
         "wiped prepared installed, true, BEGIN"
     })
     void resumesOnlyWhatCannotReplaceServedData(String hosts, boolean snapshot, Course expected) {
-        assertThat(ReplacementPlanner.course(RESTORING, report(hosts), RESTORE, snapshot)).isEqualTo(expected);
+        assertThat(ReplacementPlanner.course(RESTORING, report(hosts), RESTORE, snapshot))
+                .isEqualTo(expected);
     }
 
     @Test
     void quorumRecoveryResumesAnyReplacementAndOtherRequestsReplaceIt() {
         var report = report("started installed installed");
 
-        assertThat(ReplacementPlanner.course(RESTORING, report, Request.RECOVERY, true)).isEqualTo(Course.RESUME);
-        assertThat(ReplacementPlanner.course(RESTORING, report, Request.UNDO, true)).isEqualTo(Course.BEGIN);
-        assertThat(ReplacementPlanner.course(RESTORING.in(State.ACTIVE), report, RESTORE, true)).isEqualTo(Course.BEGIN);
+        assertThat(ReplacementPlanner.course(RESTORING, report, Request.RECOVERY, true))
+                .isEqualTo(Course.RESUME);
+        assertThat(ReplacementPlanner.course(RESTORING, report, Request.UNDO, true))
+                .isEqualTo(Course.BEGIN);
+        assertThat(ReplacementPlanner.course(RESTORING.in(State.ACTIVE), report, RESTORE, true))
+                .isEqualTo(Course.BEGIN);
     }
 
     @Test
     void recoversRestoredMembersOnlyIfTheyMayHaveServed() {
         assertThat(source(RESTORING, "started wiped wiped", Request.RECOVERY)).isEqualTo(NEW);
-        assertThat(source(RESTORING, "started installed installed", Request.RECOVERY)).isEqualTo(OLD);
+        assertThat(source(RESTORING, "started installed installed", Request.RECOVERY))
+                .isEqualTo(OLD);
         assertThat(source(RESTORING, "empty empty empty", Request.RECOVERY)).isEqualTo(OLD);
     }
 
@@ -117,23 +136,35 @@ class ReplacementPlannerTest {
 
         assertThat(source(RESTORING, "finished finished finished", Request.UNDO)).isEqualTo(OLD);
         assertThat(source(undoing, "empty empty empty", Request.UNDO)).isEqualTo("c-ff");
-        assertThat(source(undoing.in(State.ACTIVE), "finished finished finished", Request.UNDO)).isEqualTo(OLD);
-        assertThat(ReplacementPlanner.source(CREATED, report("old old old"), Request.UNDO)).isEmpty();
+        assertThat(source(undoing.in(State.ACTIVE), "finished finished finished", Request.UNDO))
+                .isEqualTo(OLD);
+        assertThat(ReplacementPlanner.source(CREATED, report("old old old"), Request.UNDO))
+                .isEmpty();
     }
 
     @Test
     void recognizesFinishedRestoreUnlessItRemainsToBeVerified() {
         var finished = report("finished finished finished");
 
-        assertThat(ReplacementPlanner.current(RESTORING, finished, Set.of(), false)).isEqualTo(RESTORING.in(State.ACTIVE));
-        assertThat(ReplacementPlanner.current(RESTORING, finished, Set.of(), true)).isEqualTo(RESTORING);
-        assertThat(ReplacementPlanner.current(RESTORING, report("unknown unknown unknown"), Set.of(), false)).isEqualTo(RESTORING);
-        assertThat(ReplacementPlanner.current(RESTORING, report("empty empty empty"), Set.of(NEW), true).state()).isEqualTo(State.ACTIVE);
+        assertThat(ReplacementPlanner.current(RESTORING, finished, Set.of(), false))
+                .isEqualTo(RESTORING.in(State.ACTIVE));
+        assertThat(ReplacementPlanner.current(RESTORING, finished, Set.of(), true))
+                .isEqualTo(RESTORING);
+        assertThat(
+                        ReplacementPlanner.current(
+                                RESTORING, report("unknown unknown unknown"), Set.of(), false))
+                .isEqualTo(RESTORING);
+        assertThat(
+                        ReplacementPlanner.current(
+                                        RESTORING, report("empty empty empty"), Set.of(NEW), true)
+                                .state())
+                .isEqualTo(State.ACTIVE);
     }
 
     @Test
     void adoptsNewestIncarnationAlthoughSupersededMembersHaveQuorum() {
-        var record = ReplacementPlanner.current(CREATED, report("old old finished"), Set.of(), false);
+        var record =
+                ReplacementPlanner.current(CREATED, report("old old finished"), Set.of(), false);
 
         assertThat(record.incarnation()).isEqualTo(NEW);
         assertThat(record.state()).isEqualTo(State.ACTIVE);
@@ -142,7 +173,9 @@ class ReplacementPlannerTest {
 
     @Test
     void adoptsIncarnationsThatOnlyTheBackupsKnow() {
-        var record = ReplacementPlanner.current(CREATED, report("empty empty empty"), Set.of(NEW, NEWER), false);
+        var record =
+                ReplacementPlanner.current(
+                        CREATED, report("empty empty empty"), Set.of(NEW, NEWER), false);
 
         assertThat(record.incarnation()).isEqualTo(NEWER);
         assertThat(record.inPlace().orElseThrow().previous().incarnation()).isEqualTo(NEW);
@@ -154,7 +187,8 @@ class ReplacementPlannerTest {
         var record = ReplacementPlanner.current(CREATED, report(hosts), Set.of(), false);
 
         assertThat(record.state()).isEqualTo(State.RESTORING);
-        assertThat(ReplacementPlanner.course(record, report(hosts), Request.RECOVERY, false)).isEqualTo(Course.BEGIN);
+        assertThat(ReplacementPlanner.course(record, report(hosts), Request.RECOVERY, false))
+                .isEqualTo(Course.BEGIN);
         assertThat(source(record, hosts, Request.RECOVERY)).isEqualTo(OLD);
     }
 
@@ -170,8 +204,12 @@ class ReplacementPlannerTest {
     }
 
     private static ClusterRecord restoring(Request request, Optional<Previous> source) {
-        var placements = Stream.of("h0", "h1", "h2").map(host -> new Placement(host, "c-" + host)).toList();
-        return CREATED.restoring(NEW, "", new InPlace(Instant.EPOCH, request, "restore", placements, 7, 8, BEFORE, source));
+        var placements =
+                Stream.of("h0", "h1", "h2").map(host -> new Placement(host, "c-" + host)).toList();
+        return CREATED.restoring(
+                NEW,
+                "",
+                new InPlace(Instant.EPOCH, request, "restore", placements, 7, 8, BEFORE, source));
     }
 
     private static TargetReport report(String hosts) {
@@ -204,7 +242,16 @@ class ReplacementPlannerTest {
         };
     }
 
-    private static Copy copy(String host, String incarnation, Stage stage, Data data, Activity activity) {
-        return new Copy(host, "c-" + host, Optional.empty(), incarnation, stage, data, activity, Optional.empty());
+    private static Copy copy(
+            String host, String incarnation, Stage stage, Data data, Activity activity) {
+        return new Copy(
+                host,
+                "c-" + host,
+                Optional.empty(),
+                incarnation,
+                stage,
+                data,
+                activity,
+                Optional.empty());
     }
 }

@@ -1,17 +1,20 @@
 package dev.quorate.manager.replace;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.Test;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 class SourceChoiceTest {
     private static final Source MEMBER = new Source("c-1", Optional.of(10L), Optional.empty());
-    private static final Source DIVERGED = new Source("c-2", Optional.of(99L), Optional.of("differs"));
-    private static final Source UNREADABLE = new Source("c-3", Optional.empty(), Optional.of("corrupt"));
+    private static final Source DIVERGED =
+            new Source("c-2", Optional.of(99L), Optional.of("differs"));
+    private static final Source UNREADABLE =
+            new Source("c-3", Optional.empty(), Optional.of("corrupt"));
 
     private record Source(String name, Optional<Long> revision, Optional<String> problem)
             implements SourceChoice.Candidate {}
@@ -19,9 +22,16 @@ class SourceChoiceTest {
     @ParameterizedTest
     @CsvSource({"9, c-1", "10, c-1", "11, backup"})
     void selectsHighestTrustedRevisionAndPrefersTheFirst(long backup, String expected) {
-        var sources = List.of(DIVERGED, UNREADABLE, MEMBER, new Source("backup", Optional.of(backup), Optional.empty()));
+        var sources =
+                List.of(
+                        DIVERGED,
+                        UNREADABLE,
+                        MEMBER,
+                        new Source("backup", Optional.of(backup), Optional.empty()));
 
-        assertThat(SourceChoice.select(sources, Optional.empty())).map(Source::name).contains(expected);
+        assertThat(SourceChoice.select(sources, Optional.empty()))
+                .map(Source::name)
+                .contains(expected);
     }
 
     @Test
