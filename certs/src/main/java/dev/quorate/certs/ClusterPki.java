@@ -1,8 +1,11 @@
 package dev.quorate.certs;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +25,7 @@ import java.util.stream.Stream;
 /// members/NAME/{peer,server}/     member certificates and keys
 /// clients/NAME/                   client certificates and keys; Quorate uses `quorate`
 /// signer/key.pem                  signs objects in the backup store
+/// signer/predecessors             the public keys that it replaced, if any
 /// ```
 ///
 /// Every directory except `signer` is a [KeyPairDirectory]. Callers must ensure that only one
@@ -102,10 +106,16 @@ public final class ClusterPki {
         return open(directory);
     }
 
-    /// Stores an existing signing key, unless the directory already has one.
+    /// Stores an existing signing key, unless the directory already has one, and its predecessors.
     public static void importSigner(Path directory, SigningKey key) throws IOException {
         if (!Files.exists(signerFile(directory))) {
             key.save(signerFile(directory));
+        }
+        var lines = new StringBuilder();
+        key.verifyingKey().predecessors().forEach(old -> lines.append(old.toBase64()).append('\n'));
+        if (!lines.isEmpty()) {
+            DurableFiles.replace(
+                    predecessorsFile(directory), lines.toString().getBytes(ISO_8859_1));
         }
     }
 
@@ -291,7 +301,18 @@ public final class ClusterPki {
 
     /// @throws OperatorException if the key is missing or unusable
     public SigningKey signer() throws IOException {
-        return SigningKey.load(signerFile(directory));
+        var key = SigningKey.load(signerFile(directory));
+        var file = predecessorsFile(directory);
+        try {
+            var lines =
+                    Files.exists(file) ? Files.readAllLines(file, ISO_8859_1) : List.<String>of();
+            return key.succeeding(lines.stream().map(VerifyingKey::parse).toList());
+        } catch (IllegalArgumentException damaged) {
+            throw FileProblem.KEY_FORMAT.at(
+                    file,
+                    "is not a list of public keys",
+                    "restore the file from a copy of the cluster's pki directory");
+        }
     }
 
     public CaRotation rotation() {
@@ -362,6 +383,10 @@ public final class ClusterPki {
             pki.issueClient(OWN_CLIENT, leafValidity, now);
         }
         return pki;
+    }
+
+    private static Path predecessorsFile(Path directory) {
+        return signerFile(directory).resolveSibling("predecessors");
     }
 
     private static Path signerFile(Path directory) {

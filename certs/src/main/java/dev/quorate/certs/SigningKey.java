@@ -13,6 +13,7 @@ import java.security.SecureRandom;
 import java.security.Signature;
 import java.security.interfaces.EdECPrivateKey;
 import java.security.spec.NamedParameterSpec;
+import java.util.List;
 
 /// The Ed25519 key that signs a cluster's objects in the backup store.
 public final class SigningKey {
@@ -69,6 +70,11 @@ public final class SigningKey {
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("cannot sign with the Ed25519 key", e);
         }
+    }
+
+    /// Returns this key with further predecessors; see [VerifyingKey].
+    public SigningKey succeeding(List<VerifyingKey> earlier) {
+        return new SigningKey(privateKey, verifyingKey.succeeding(earlier));
     }
 
     public VerifyingKey verifyingKey() {

@@ -8,13 +8,44 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
 
 /// The public key of a cluster's [SigningKey], used to verify that the cluster wrote an object.
+///
+/// A key that took over a repository carries the keys that it replaced. Decide trust with
+/// [#accepts], which includes them; `equals` compares only the key itself.
 public final class VerifyingKey {
     private final PublicKey key;
+    private final List<VerifyingKey> predecessors;
 
     VerifyingKey(PublicKey key) {
+        this(key, List.of());
+    }
+
+    private VerifyingKey(PublicKey key, List<VerifyingKey> predecessors) {
         this.key = key;
+        this.predecessors = predecessors;
+    }
+
+    /// Returns this key with further predecessors.
+    public VerifyingKey succeeding(List<VerifyingKey> earlier) {
+        var all = Stream.concat(predecessors.stream(), earlier.stream());
+        return new VerifyingKey(key, all.filter(other -> !equals(other)).distinct().toList());
+    }
+
+    public List<VerifyingKey> predecessors() {
+        return predecessors;
+    }
+
+    /// Returns this key, then its predecessors.
+    public List<VerifyingKey> accepted() {
+        return Stream.concat(Stream.of(this), predecessors.stream()).toList();
+    }
+
+    /// Returns whether trusting this key means trusting the signer.
+    public boolean accepts(VerifyingKey signer) {
+        return equals(signer) || predecessors.contains(signer);
     }
 
     /// Decodes a key from its X.509 encoding.

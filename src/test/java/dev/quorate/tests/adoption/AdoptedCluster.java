@@ -39,13 +39,18 @@ public final class AdoptedCluster {
     private final int metricsPort = Ports.free();
 
     /// Adopts the cluster through its first member only, and makes the archiver flush every second.
-    public AdoptedCluster(Quorate quorate, ExternalEtcd etcd, Path directory) throws IOException {
+    public AdoptedCluster(Quorate quorate, ExternalEtcd etcd, Path directory, String... options)
+            throws IOException {
         this.quorate = quorate;
         this.etcd = etcd;
         this.directory = directory;
         var flags = new ArrayList<>(etcd.adoptFlags());
         flags.set(0, "--endpoints=" + etcd.urls().getFirst());
-        quorate.succeed(adopt(flags, Files.createDirectories(directory.resolve("store"))));
+        quorate.succeed(adopt(flags, Files.createDirectories(directory.resolve("store")), options));
+        if (List.of(options).contains("--trust")) {
+            // The settings below are inherited.
+            return;
+        }
         edit("flushEvery: 5s", "flushEvery: 1s");
         // A scheduled snapshot at the full hour would change the number of backups.
         edit("snapshots:\n", "snapshots:\n      enabled: false\n");

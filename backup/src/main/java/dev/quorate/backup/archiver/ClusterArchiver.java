@@ -73,8 +73,9 @@ public final class ClusterArchiver implements AutoCloseable {
         SourceSelector.order(view, cluster.name());
         var lineage =
                 LineageId.of(view.membership().orElseThrow().clusterId(), record.incarnation());
-        var repository = BackupRepository.open(context.store(), cluster.name());
         var key = cluster.pki().signer();
+        var repository =
+                BackupRepository.open(context.store(), cluster.name()).trusting(key.verifyingKey());
         var changes = new GrpcWatchClient(cluster.credentials());
         var setup =
                 new ArchiverSetup(

@@ -11,6 +11,7 @@ import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,8 +31,12 @@ public final class CatalogReader {
 
     private final BackupStore store;
     private final RepositoryLayout layout;
+    private final Optional<VerifyingKey> trusted;
 
-    public CatalogReader(BackupStore store, RepositoryLayout layout) {
+    /// @param trusted a key that may also hold and verify the backups of its predecessors
+    public CatalogReader(
+            BackupStore store, RepositoryLayout layout, Optional<VerifyingKey> trusted) {
+        this.trusted = trusted;
         this.store = store;
         this.layout = layout;
     }
@@ -134,14 +139,16 @@ public final class CatalogReader {
                                         .formatted(manifest.id(), manifest.cluster())));
             }
             var names = verifications.get(place.lineage() + "/" + place.id().folder());
-            var hold = hold(found, json.signatureStatus());
+            var owner =
+                    trusted.filter(json.signatureStatus()::isSignedBy)
+                            .<SignatureStatus>map(SignatureStatus.Signed::new)
+                            .orElse(json.signatureStatus());
+            var hold = hold(found, owner);
             return new Read.Usable(
                     new Backup(
                             manifest,
                             json.signatureStatus(),
-                            names == null
-                                    ? List.of()
-                                    : verifications(names, manifest, json.signatureStatus()),
+                            names == null ? List.of() : verifications(names, manifest, owner),
                             hold.effective(),
                             complete(found, manifest)),
                     hold.problem().map(why -> new Unreadable(holdKey(place), why)));
@@ -196,7 +203,7 @@ public final class CatalogReader {
         return read.values().stream().flatMap(Optional::stream).toList();
     }
 
-    /// Accepts a record only if the manifest's key signed it and it refers to the same stored
+    /// Accepts a record only if the backup's owner signed it and it refers to the same stored
     /// bytes.
     private Optional<VerificationRecord> verification(
             ObjectKey key, Manifest manifest, SignatureStatus signatureStatus) throws IOException {

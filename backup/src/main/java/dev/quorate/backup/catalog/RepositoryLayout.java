@@ -4,7 +4,10 @@ import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.SegmentName;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.Sha256;
 
+import java.util.HexFormat;
 import java.util.Optional;
 
 /// Defines the object keys of one cluster's repository.
@@ -22,6 +25,16 @@ public record RepositoryLayout(String cluster) {
 
     public ObjectKey escrow() {
         return key("escrow.age");
+    }
+
+    public String successions() {
+        return cluster + "/successions/";
+    }
+
+    /// Returns the key of the record that replaces a signing key.
+    public ObjectKey succession(VerifyingKey replaced) {
+        var digest = Sha256.newDigest().digest(replaced.encoded());
+        return new ObjectKey(successions() + HexFormat.of().formatHex(digest) + ".json");
     }
 
     public ObjectKey lineage(LineageId lineage) {

@@ -14,9 +14,9 @@ public sealed interface SignatureStatus {
     /// The document has a signature that does not match its content.
     record Invalid(String reason) implements SignatureStatus {}
 
-    /// Returns whether the document has a valid signature by this key.
+    /// Returns whether the document has a valid signature by this key or a predecessor.
     default boolean isSignedBy(VerifyingKey key) {
-        return this instanceof Signed(var signer) && signer.equals(key);
+        return this instanceof Signed(var signer) && key.accepts(signer);
     }
 
     /// Explains why the document is not trusted. Returns empty if the trusted key signed it.
@@ -24,7 +24,7 @@ public sealed interface SignatureStatus {
     /// @param subject the subject of the message, such as `the manifest`
     default Optional<String> problem(String subject, VerifyingKey trusted) {
         return switch (this) {
-            case Signed(var signer) when signer.equals(trusted) -> Optional.empty();
+            case Signed(var signer) when trusted.accepts(signer) -> Optional.empty();
             case Signed(var signer) ->
                     Optional.of(
                             "%s is signed by another key: %s, expected %s"

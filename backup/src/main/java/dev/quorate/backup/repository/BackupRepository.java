@@ -60,8 +60,14 @@ public final class BackupRepository {
     private final RepositoryLayout layout;
     private final AgeIdentities identities;
     private final RepositoryOwnership ownership;
+    private final Optional<VerifyingKey> signer;
 
-    private BackupRepository(BackupStore store, RepositoryLayout layout, AgeIdentities identities) {
+    private BackupRepository(
+            BackupStore store,
+            RepositoryLayout layout,
+            AgeIdentities identities,
+            Optional<VerifyingKey> signer) {
+        this.signer = signer;
         this.store = store;
         this.layout = layout;
         this.identities = identities;
@@ -72,12 +78,23 @@ public final class BackupRepository {
     ///
     /// @param cluster the cluster name, which is its folder in the store
     public static BackupRepository open(BackupStore store, String cluster) {
-        return new BackupRepository(store, new RepositoryLayout(cluster), AgeIdentities.NONE);
+        return new BackupRepository(
+                store, new RepositoryLayout(cluster), AgeIdentities.NONE, Optional.empty());
     }
 
     /// Returns a copy that decrypts backups with these identities.
     public BackupRepository withIdentities(AgeIdentities newIdentities) {
-        return new BackupRepository(store, layout, newIdentities);
+        return new BackupRepository(store, layout, newIdentities, signer);
+    }
+
+    /// Returns a copy whose catalog accepts this key's holds and verification records for the
+    /// backups of its predecessors.
+    public BackupRepository trusting(VerifyingKey key) {
+        return new BackupRepository(store, layout, identities, Optional.of(key));
+    }
+
+    public Successions successions() {
+        return new Successions(store, layout);
     }
 
     public String cluster() {
@@ -86,7 +103,7 @@ public final class BackupRepository {
 
     /// Lists the backups. Data without a manifest is not a backup.
     public Catalog catalog() throws IOException {
-        return new CatalogReader(store, layout).read();
+        return new CatalogReader(store, layout, signer).read();
     }
 
     /// Reads `cluster.json`. Returns empty if no cluster has claimed the repository.
@@ -98,7 +115,8 @@ public final class BackupRepository {
 
     /// Returns the key that signed `cluster.json`, if any. Only the store attests to this key.
     public Optional<VerifyingKey> namedSigner() throws IOException {
-        return ownership.namedSigner();
+        var named = ownership.signer();
+        return named.isEmpty() ? named : Optional.of(successions().withPredecessors(named.get()));
     }
 
     /// Returns the only member of a single-member cluster, according to a trusted `cluster.json`.

@@ -50,7 +50,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         }
     }
 
-    Optional<VerifyingKey> namedSigner() throws IOException {
+    Optional<VerifyingKey> signer() throws IOException {
         return readableManifest()
                 .flatMap(found ->
                         found.signatureStatus() instanceof SignatureStatus.Signed(var signer)
@@ -91,6 +91,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
             throws IOException, InterruptedException {
         var content = ObjectSource.of(SignedJson.write(clusterManifest.fields(), key));
         var untrusted = requireOwner(clusterManifest.uid(), key.verifyingKey());
+        new Successions(store, layout).publish(key);
         if (store.find(layout.clusterManifest()).isEmpty()) {
             store.put(layout.clusterManifest(), content, PutCondition.IF_ABSENT);
             // Another cluster may have claimed the repository first.
@@ -106,9 +107,10 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
     /// Anyone with write access can replace `cluster.json`, so an untrusted one decides ownership
     /// only if no backup is signed by this cluster. Without `cluster.json`, the backups decide.
     Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
+        new Successions(store, layout).requireCurrent(own);
         var untrusted = untrustedClusterManifest(own);
         if (untrusted.isPresent() || store.find(layout.clusterManifest()).isEmpty()) {
-            var all = new CatalogReader(store, layout).read().backups();
+            var all = new CatalogReader(store, layout, Optional.empty()).read().backups();
             if (all.stream().noneMatch(at -> at.signatureStatus().isSignedBy(own))) {
                 clusterManifest()
                         .map(found -> Stream.of(found.manifest().uid()))

@@ -17,16 +17,19 @@ import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.doctor.ServerCheck;
 import dev.quorate.app.doctor.Servers;
 import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.MemberView;
@@ -34,6 +37,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDecoder;
 import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
@@ -52,12 +56,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /// Starts, changes and stops the protection of external clusters. It never writes to etcd.
 public record AdoptionService(AppContext app) {
     private static final String NOT_REGISTERED = "Nothing was registered.";
     private static final ObjectKey ACCESS_CHECK = new ObjectKey("quorate-access-check.txt");
+
+    private static final Set<ErrorCode> NOT_OWNER =
+            Set.of(
+                    ErrorCode.STORE_OF_ANOTHER_CLUSTER,
+                    ErrorCode.SIGNER_REPLACED,
+                    ErrorCode.STORE_DOCUMENT_DAMAGED);
 
     /// A running daemon starts its own first snapshot as soon as the cluster is registered.
     private static final Duration BACKUP_LOCK_TIMEOUT = Duration.ofMinutes(30);
@@ -79,7 +90,9 @@ public record AdoptionService(AppContext app) {
     /// An adoption that has passed its checks.
     ///
     /// @param secrets the credentials to save in the state directory, by file
-    public record Plan(Summary summary, ClusterSpec spec, Map<Path, String> secrets) {
+    /// @param trust the fingerprints that may have signed the backups in the store
+    public record Plan(
+            Summary summary, ClusterSpec spec, Map<Path, String> secrets, List<String> trust) {
         @Override
         public String toString() {
             return summary.toString();
@@ -89,11 +102,13 @@ public record AdoptionService(AppContext app) {
     /// A completed adoption.
     ///
     /// @param signer the fingerprint of the key that signs the backups
+    /// @param earlierSigners the fingerprints of the keys that it replaced
     /// @param restoreCommand restores the latest point on a machine without this state directory
     public record Adopted(
             @JsonUnwrapped Summary summary,
             BackupInfo backup,
             String signer,
+            List<String> earlierSigners,
             String restoreCommand,
             @JsonIgnore boolean daemonRunning) {}
 
@@ -132,18 +147,46 @@ public record AdoptionService(AppContext app) {
 
     /// Checks the name, access to etcd, and that the store has no backups of another cluster with
     /// this name.
-    public Plan plan(ClusterSpec requested, Map<Path, String> secrets, ProgressListener progress)
+    ///
+    /// @param trust fingerprints whose backups are continued under a new signing key
+    public Plan plan(
+            ClusterSpec requested,
+            Map<Path, String> secrets,
+            List<String> trust,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         var clusters = app.clusters();
-        var spec = clusters.withDefaultStore(requested);
-        clusters.requireAdoptable(spec);
+        var takeover =
+                trust.isEmpty()
+                        ? Optional.<Takeover>empty()
+                        : checkStore(requested, trust, false, progress);
+        // When a takeover is repeated, the inherited settings are already in the state directory.
+        var current = clusters.adoptedSpec(requested.name());
+        var spec =
+                takeover.map(Takeover::spec)
+                        .orElse(current.filter(_ -> !trust.isEmpty()))
+                        .map(earlier -> Takeover.inherit(requested, earlier.backup()))
+                        .orElse(clusters.withDefaultStore(requested));
+        if (takeover.isEmpty()
+                || current.filter(own -> own.backup().store().equals(spec.backup().store()))
+                        .isEmpty()) {
+            clusters.requireAdoptable(spec);
+        }
         clusters.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
             etcd = connect(spec.external().orElseThrow(), secrets);
         }
-        checkStore(spec, false, progress);
+        if (trust.isEmpty()) {
+            checkStore(spec, trust, false, progress);
+        }
         var warnings = new ArrayList<>(etcd.warnings());
+        takeover.ifPresent(found ->
+                warnings.add(
+                        "the existing backups continue under a new signing key, with %s retention and encryption; a manager that still has the key %s stops writing"
+                                .formatted(
+                                        found.spec().isPresent() ? "their earlier" : "the default",
+                                        found.earlier())));
         app.stateDirectory().sharing().warning(spec).ifPresent(warnings::add);
         var encrypted = !spec.backup().recipients().isEmpty();
         if (!encrypted) {
@@ -169,7 +212,8 @@ public record AdoptionService(AppContext app) {
                         encrypted,
                         warnings),
                 spec,
-                secrets);
+                secrets,
+                trust);
     }
 
     /// Uses temporary files for new secrets, so that a failed check leaves nothing behind.
@@ -213,10 +257,12 @@ public record AdoptionService(AppContext app) {
     }
 
     /// @param write whether to also create and delete an object
-    private void checkStore(ClusterSpec spec, boolean write, ProgressListener progress)
+    /// @return the takeover that the repository needs, if any
+    private Optional<Takeover> checkStore(
+            ClusterSpec spec, List<String> trust, boolean write, ProgressListener progress)
             throws IOException, InterruptedException {
         if (spec.backup().store().isEmpty()) {
-            return;
+            return Optional.empty();
         }
         var address = store(spec);
         var before = app.clusters().adoptedBefore(spec.name());
@@ -233,8 +279,23 @@ public record AdoptionService(AppContext app) {
                         assigned
                                 ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
                                 : Stores.open(address)) {
-            BackupRepository.open(store, spec.name())
-                    .requireOwner(before.map(ClusterRecord::uid).orElse(""), key.verifyingKey());
+            var repository = BackupRepository.open(store, spec.name());
+            var trusted = trust.isEmpty() ? null : Takeover.trusted(repository, trust);
+            var takeover = Optional.<Takeover>empty();
+            try {
+                repository.requireOwner(
+                        before.map(ClusterRecord::uid).orElse(""), key.verifyingKey());
+            } catch (OperatorException foreign) {
+                if (trusted == null || !NOT_OWNER.contains(foreign.code())) {
+                    throw foreign;
+                }
+                takeover =
+                        Optional.of(
+                                Takeover.of(
+                                        repository,
+                                        trusted,
+                                        new SpecReader(app.stateDirectory().store())));
+            }
             if (write) {
                 store.put(ACCESS_CHECK, ObjectSource.of(new byte[1]), PutCondition.ALWAYS);
                 try {
@@ -244,6 +305,7 @@ public record AdoptionService(AppContext app) {
                             "warning: retention cannot delete old backups: " + denied.problem());
                 }
             }
+            return takeover;
         } catch (OperatorException problem) {
             if (problem.code() != ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
                 throw problem.withUnchanged(NOT_REGISTERED);
@@ -254,7 +316,7 @@ public record AdoptionService(AppContext app) {
                     "%s/%s already has backups that were not made from this state directory"
                             .formatted(address, spec.name()),
                     NOT_REGISTERED + " The existing backups are unchanged.",
-                    "use another cluster name or store prefix\nquorate backup list -c %s%s  # the existing backups"
+                    "use another cluster name or store prefix, or continue these backups with cluster adopt and the fingerprint of their signing key\nquorate backup list -c %s%s  # the existing backups"
                             .formatted(
                                     spec.name(),
                                     ShellText.arguments(ClusterStore.arguments(address))),
@@ -266,16 +328,42 @@ public record AdoptionService(AppContext app) {
     public Adopted apply(Plan plan, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         var spec = plan.spec();
-        checkStore(spec, true, progress);
-        try (var cluster = app.clusters().adopt(spec, plan.secrets())) {
+        var takeover = checkStore(spec, plan.trust(), true, progress);
+        if (takeover.isPresent() && app.clusters().adoptedSpec(spec.name()).isPresent()) {
+            try (var replaced = app.clusters().open(spec.name())) {
+                var _ = forget(replaced, Duration.ZERO, caller);
+            }
+        }
+        var lineage = takeover.flatMap(Takeover::lineage);
+        try (var cluster =
+                app.clusters()
+                        .adopt(
+                                spec,
+                                plan.secrets(),
+                                takeover.map(Takeover::earlier),
+                                lineage.map(LineageManifest::token))) {
             record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
+            if (takeover.isPresent()) {
+                // From here on, the earlier fingerprint may be outdated even if the backup fails.
+                progress.note("Created the signing key " + cluster.pki().signer().verifyingKey());
+            }
+            if (lineage.isPresent()) {
+                // The first backup then reports it if etcd no longer has this history.
+                var _ =
+                        CurrentLineage.update(
+                                cluster.state(),
+                                lineage.get().lineage(),
+                                lineage.get().openedAt(),
+                                caller.user());
+            }
         }
         try (var scope = BackupScope.openForWriting(app, spec.name(), Optional.empty())) {
             var created =
                     new BackupService(app, scope).create(caller, BACKUP_LOCK_TIMEOUT, progress);
             created.warnings().forEach(warning -> progress.note("warning: " + warning));
             created.storeCaveats().forEach(warning -> progress.note("warning: " + warning));
-            var signer = scope.trustedKey().orElseThrow().fingerprint();
+            var key = scope.trustedKey().orElseThrow();
+            var signer = key.fingerprint();
             var arguments = new ArrayList<>(ClusterStore.arguments(scope.address()));
             arguments.addAll(List.of("--trust", signer));
             if (plan.summary().encrypted()) {
@@ -288,6 +376,7 @@ public record AdoptionService(AppContext app) {
                     plan.summary(),
                     created.backup(),
                     signer,
+                    key.predecessors().stream().map(VerifyingKey::fingerprint).toList(),
                     restore,
                     scope.cluster().orElseThrow().daemon().isPresent());
         } catch (OperatorException failed) {
@@ -319,7 +408,7 @@ public record AdoptionService(AppContext app) {
                         .forEach(warning -> progress.note("warning: " + warning));
             }
             if (!desired.backup().store().equals(current.backup().store())) {
-                checkStore(desired, false, progress);
+                checkStore(desired, List.of(), false, progress);
             }
         } catch (OperatorException problem) {
             throw problem.withUnchanged("Nothing was changed.");

@@ -1,5 +1,6 @@
 package dev.quorate.app.automation;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
@@ -222,7 +223,12 @@ public record AutomationService(
             return new StoreProbeResult(Optional.empty(), store.store().clockAhead());
         } catch (IOException | RuntimeException | Error e) {
             LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
-            return StoreProbeResult.unreachable(Errors.toOperatorException(e).problem());
+            var error = Errors.toOperatorException(e);
+            return new StoreProbeResult(
+                    Optional.of(error.problem()),
+                    Optional.empty(),
+                    Optional.of(error.remedy())
+                            .filter(_ -> error.code() == ErrorCode.SIGNER_REPLACED));
         }
     }
 

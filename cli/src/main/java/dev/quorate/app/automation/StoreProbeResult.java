@@ -8,7 +8,13 @@ import java.util.Optional;
 /// @param clockAhead how far the local clock is ahead of the store's; empty if that is unknown or
 ///   the store has no clock
 /// @param problem why the store is unreachable; empty if it is reachable
-public record StoreProbeResult(Optional<String> problem, Optional<Duration> clockAhead) {
+/// @param remedy present if checking the store again does not show the remedy
+public record StoreProbeResult(
+        Optional<String> problem, Optional<Duration> clockAhead, Optional<String> remedy) {
+    public StoreProbeResult(Optional<String> problem, Optional<Duration> clockAhead) {
+        this(problem, clockAhead, Optional.empty());
+    }
+
     public static StoreProbeResult unreachable(String problem) {
         return new StoreProbeResult(Optional.of(problem), Optional.empty());
     }

@@ -56,7 +56,9 @@ public record BackupInfo(
         var signer =
                 switch (backup.signatureStatus()) {
                     case SignatureStatus.Signed(var key) ->
-                            scope.trustedKey().filter(key::equals).isPresent() ? OWN : "other";
+                            scope.trustedKey().filter(trusted -> trusted.accepts(key)).isPresent()
+                                    ? OWN
+                                    : "other";
                     case SignatureStatus.Unsigned _ -> "none";
                     case SignatureStatus.Invalid _ -> "forged";
                 };

@@ -133,7 +133,7 @@ public record BackupScope(
         return new BackupScope(
                 address,
                 store,
-                repository,
+                signer.map(repository::trusting).orElse(repository),
                 Optional.empty(),
                 signer,
                 stateDirectory,

@@ -2,6 +2,7 @@ package dev.quorate.app.backup;
 
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.status.LatestBackup;
@@ -36,7 +37,8 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
             throws IOException {
         var address = given.isPresent() ? given.get() : address(stateDirectory, cluster);
         LatestBackup.requireFolder(cluster.state(), address);
-        var store =
+        var key = cluster.pki().signer().verifyingKey();
+        var opened =
                 address instanceof StoreAddress.Directory(var path)
                                 && (path.equals(stateDirectory.store())
                                         || (given.isEmpty()
@@ -47,7 +49,9 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
                                 given.isPresent()
                                         ? StoreSettings.DEFAULT
                                         : StoreSettings.DEFAULT.fromSpecOf(cluster.name()));
-        return new ClusterStore(address, store, BackupRepository.open(store, cluster.name()));
+        var store = new FencedStore(opened, cluster.name(), key);
+        return new ClusterStore(
+                address, store, BackupRepository.open(store, cluster.name()).trusting(key));
     }
 
     /// Returns the address of the cluster's configured store.

@@ -1,5 +1,7 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
@@ -14,9 +16,9 @@ import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCursor;
+import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.SpoolState;
-import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -25,6 +27,7 @@ import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.kubernetes.ObjectDeletionSearch;
 import dev.quorate.restore.plan.LiveRevision;
 import dev.quorate.restore.plan.LogSearch;
+import dev.quorate.restore.plan.NearestPoint;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePoint;
@@ -54,13 +57,19 @@ public final class RestoreSources implements SnapshotHistorySearch {
     private final RestorableCatalog catalog;
     private final Optional<ChangeLog> log;
     private final Optional<LiveRevision> live;
+
+    /// Why newer backups may have a signer that is not trusted.
+    private final Optional<String> replaced;
+
     private @Nullable ScratchDirectory scratch;
 
     private RestoreSources(
             BackupScope scope,
             RestorableCatalog catalog,
             Optional<ChangeLog> log,
-            Optional<LiveRevision> live) {
+            Optional<LiveRevision> live,
+            Optional<String> replaced) {
+        this.replaced = replaced;
         this.scope = scope;
         this.catalog = catalog;
         this.log = log;
@@ -74,16 +83,26 @@ public final class RestoreSources implements SnapshotHistorySearch {
             scope.reportUnverifiedSigner(progress);
         }
         try (var _ = progress.task("Reading the backup store and the cluster")) {
-            return read(scope, trust, clock);
+            return read(scope, trust, clock, progress);
         }
     }
 
-    private static RestoreSources read(BackupScope scope, TrustedSigners trust, InstantSource clock)
+    private static RestoreSources read(
+            BackupScope scope, TrustedSigners trust, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
         // Read before the backup store, because a running archiver advances it.
         var highest = scope.highWatermark();
-        var backups = scope.catalog();
-        Optional<VerifyingKey> key = trust.key(backups);
+        var repository = scope.repository();
+        var key = trust.key(repository);
+        var backups = key.map(repository::trusting).orElse(repository).catalog();
+        var replaced =
+                key.isPresent()
+                        ? repository.successions().replacement(key.get()).map(Replacement::text)
+                        : Optional.<String>empty();
+        replaced.ifPresent(text ->
+                progress.note(
+                        "warning: %s; to use its newer backups, pass the fingerprint that it printed with --trust"
+                                .formatted(text)));
         var log = key.map(scope::log);
         var segments =
                 log.isPresent()
@@ -95,7 +114,8 @@ public final class RestoreSources implements SnapshotHistorySearch {
                 new RestorableCatalog(
                         backups, segments, key, highest, pendingSegments(scope, live)),
                 log,
-                live);
+                live,
+                replaced);
     }
 
     /// Ignores pending segments while the cluster has quorum, because there are always some.
@@ -151,6 +171,18 @@ public final class RestoreSources implements SnapshotHistorySearch {
     Resolution resolve(RestoreTarget target, Optional<ObjectDecoder> decoder)
             throws IOException, InterruptedException {
         var resolution = resolver().resolve(target);
+        if (target instanceof RestoreTarget.Latest && replaced.isPresent()) {
+            var last = catalog.newest().orElseThrow();
+            return new Resolution.Unreachable(
+                    Failure.WRONG_KEY,
+                    ErrorCode.SIGNER_REPLACED,
+                    "cannot restore the latest point: %s, and the trusted key covers only revisions up to %d"
+                            .formatted(replaced.get(), last.revision()),
+                    catalog,
+                    Optional.of(
+                            new NearestPoint(last.lineage(), last.revision(), Optional.empty())),
+                    Optional.empty());
+        }
         if (!(target instanceof RestoreTarget.BeforeDelete(var key, _))
                 || !(resolution instanceof Resolution.Chosen(var point))
                 || ObjectKey.parse(key).isEmpty()) {

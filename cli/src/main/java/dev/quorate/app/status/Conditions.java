@@ -222,10 +222,12 @@ public final class Conditions {
     }
 
     /// Returns the condition for a failed probe of the backup store.
-    public static Condition store(String cluster, String problem) {
+    public static Condition store(String cluster, String problem, Optional<String> remedy) {
         return Condition.of(Type.STORE_UNREACHABLE, "cannot use the backup store: " + problem)
                 .withRemedy(
-                        "quorate backup list -c %s  # checks the store again".formatted(cluster));
+                        remedy.orElse(
+                                "quorate backup list -c %s  # checks the store again"
+                                        .formatted(cluster)));
     }
 
     /// Returns the conditions that concern quorum, members and alarms.

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /// The prompts and output of the commands that adopt an external cluster or change its spec.
@@ -31,9 +32,9 @@ record AdoptionFlow(
     /// Checks the cluster and the store and, unless this is a dry run, adopts the cluster.
     ///
     /// @param ask whether to ask for confirmation
-    int adopt(ClusterSpec spec, Map<Path, String> secrets, boolean ask)
+    int adopt(ClusterSpec spec, Map<Path, String> secrets, List<String> trust, boolean ask)
             throws IOException, InterruptedException {
-        var plan = service.plan(spec, secrets, terminal);
+        var plan = service.plan(spec, secrets, trust, terminal);
         var found = plan.summary();
         terminal.note(
                 "Cluster    etcd %s, %s, %s, revision %d"
@@ -83,6 +84,11 @@ record AdoptionFlow(
         backup.suspicions()
                 .forEach(reason -> terminal.note("warning: the backup is suspect: " + reason));
         terminal.data("Signing key: " + adopted.signer());
+        if (!adopted.earlierSigners().isEmpty()) {
+            terminal.data(
+                    "Save the new fingerprint. It also covers the earlier backups, and replaces "
+                            + String.join(", ", adopted.earlierSigners()));
+        }
         terminal.data("");
         terminal.data(
                 "Store this command outside this machine. It restores the latest point on any machine that can read the store%s:"

@@ -1,5 +1,7 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.ConnectionSettings;
@@ -7,6 +9,7 @@ import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TrustOption;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.SshTarget;
@@ -36,6 +39,8 @@ import java.util.stream.Stream;
                 + " verifies a first backup. The daemon then takes hourly snapshots and archives"
                 + " every change. Quorate writes nothing to the cluster and does not manage its"
                 + " members.",
+            "If the store has backups from a manager that was lost, --trust with their fingerprint"
+                    + " continues them under a new signing key.",
             "If the command is interrupted, run it again. For an adopted cluster, --ssh adds hosts"
                     + " and copies renewed certificates."
         },
@@ -55,6 +60,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     @Mixin private ConnectionOptions connection;
     @Mixin private StoreOptions store;
+    @Mixin private TrustOption trust;
 
     @Option(
             names = "--recipient",
@@ -80,6 +86,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             throw usageError(String.valueOf(malformed.getMessage()));
         }
         var address = store.address(spec.commandLine());
+        if (address.isEmpty() && !trust.fingerprints().isEmpty()) {
+            throw usageError("--trust requires --store, the location of the existing backups");
+        }
         var service = new AdoptionService(app());
         var nodes = new NodeDiscovery(app(), name);
         var resolved =
@@ -111,8 +120,22 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         resolved.password()
                 .ifPresent(password ->
                         secrets.put(external.login().orElseThrow().passwordFile(), password));
-        return new AdoptionFlow(service, terminal(), change, output.format, caller())
-                .adopt(service.spec(name, external, address, keys), secrets, true);
+        try {
+            return new AdoptionFlow(service, terminal(), change, output.format, caller())
+                    .adopt(
+                            service.spec(name, external, address, keys),
+                            secrets,
+                            trust.fingerprints(),
+                            true);
+        } catch (OperatorException refused) {
+            var command =
+                    "\nquorate %s --trust FINGERPRINT  # continues them under a new signing key";
+            throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER
+                            && trust.fingerprints().isEmpty()
+                    ? refused.withRemedy(
+                            refused.remedy() + command.formatted(terminal().arguments()))
+                    : refused;
+        }
     }
 
     private void print(ConnectionSettings.Resolved resolved) {

@@ -20,6 +20,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -81,7 +82,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
         if (external.isPresent()) {
             return new AdoptionFlow(
                             new AdoptionService(app()), terminal, change, output.format, caller())
-                    .adopt(external.get(), Map.of(), false);
+                    .adopt(external.get(), Map.of(), List.of(), false);
         }
         var name = request.name();
         var plan = creator.plan(request, change.lockTimeout(), terminal);

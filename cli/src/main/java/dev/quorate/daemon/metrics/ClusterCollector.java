@@ -314,7 +314,9 @@ public final class ClusterCollector implements ReconcileListener {
                         ? ActiveConditions.store(state)
                         : probed.get()
                                 .problem()
-                                .map(problem -> Conditions.store(state.name(), problem));
+                                .map(problem ->
+                                        Conditions.store(
+                                                state.name(), problem, probed.get().remedy()));
         var view = lastProbe().orElseThrow().view();
         return Optional.of(Conditions.of(state, view, recovery, certificates(), failure));
     }

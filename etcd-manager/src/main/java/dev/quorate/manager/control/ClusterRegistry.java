@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -306,16 +307,28 @@ public final class ClusterRegistry {
     /// continues its backups.
     ///
     /// @param secrets the credentials to store in the cluster's directory, by file
-    public Cluster adopt(ClusterSpec spec, Map<Path, String> secrets) throws IOException {
+    /// @param replaced the signer of the repository to take over; the cluster then starts with a
+    ///   new key and new records
+    /// @param incarnation the incarnation of a lineage in that repository to continue
+    public Cluster adopt(
+            ClusterSpec spec,
+            Map<Path, String> secrets,
+            Optional<VerifyingKey> replaced,
+            Optional<String> incarnation)
+            throws IOException {
         try (var _ = stateDirectory.lock()) {
             requireAdoptable(spec);
-            var before = adoptedBefore(spec.name());
+            var before = adoptedBefore(spec.name()).filter(_ -> replaced.isEmpty());
             var known = stateDirectory.cluster(spec.name());
             if (known.isPresent() && before.isEmpty()) {
                 stateDirectory.retire(spec.name(), known.get().record().uid());
             }
             var state = stateDirectory.newCluster(spec.name());
             var pki = state.pki();
+            if (replaced.isPresent()) {
+                var key = SigningKey.create().succeeding(replaced.get().accepted());
+                state.changePki(() -> ClusterPki.importSigner(pki, key));
+            }
             state.changePki(() -> ClusterPki.createSigner(pki));
             state.writeCredentials(secrets);
             state.write(spec);
@@ -332,7 +345,7 @@ public final class ClusterRegistry {
                                             ClusterRecord.FORMAT,
                                             spec.name(),
                                             UUID.randomUUID().toString(),
-                                            incarnation(spec.name()),
+                                            incarnation.orElseGet(() -> incarnation(spec.name())),
                                             clock.instant(),
                                             State.ACTIVE,
                                             "",

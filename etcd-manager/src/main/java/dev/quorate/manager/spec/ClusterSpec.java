@@ -263,6 +263,10 @@ public record ClusterSpec(
 
     /// Returns a copy that encrypts backups for these recipients; an empty list disables
     /// encryption.
+    public ClusterSpec withBackup(BackupSettings wanted) {
+        return with(members, hosts, wanted);
+    }
+
     public ClusterSpec withRecipients(List<String> wanted) {
         var updated =
                 new BackupSettings(

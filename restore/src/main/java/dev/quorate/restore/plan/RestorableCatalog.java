@@ -4,7 +4,6 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -57,8 +56,7 @@ public record RestorableCatalog(
     }
 
     public boolean signedByTrusted(Backup backup) {
-        return backup.signatureStatus() instanceof SignatureStatus.Signed(var signer)
-                && trusted.filter(signer::equals).isPresent();
+        return trusted.filter(backup.signatureStatus()::isSignedBy).isPresent();
     }
 
     /// Returns whether the backup is part of the cluster's own history, which an imported file is

@@ -1,10 +1,9 @@
 package dev.quorate.restore.plan;
 
-import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.Catalog;
-import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.certs.VerifyingKey;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,20 +18,11 @@ public sealed interface TrustedSigners {
     /// No key is trusted.
     record None() implements TrustedSigners {}
 
-    /// Returns the trusted key. Fingerprints are looked up among the signers of the backups, newest
-    /// first.
-    default Optional<VerifyingKey> key(Catalog backups) {
+    /// Returns the trusted key. Fingerprints are looked up among the signers in the repository.
+    default Optional<VerifyingKey> key(BackupRepository repository) throws IOException {
         return switch (this) {
             case Known(var key) -> Optional.of(key);
-            case Fingerprints(var texts) ->
-                    backups.backups().reversed().stream()
-                            .map(Backup::signatureStatus)
-                            .flatMap(signing ->
-                                    signing instanceof SignatureStatus.Signed(var signer)
-                                            ? Optional.of(signer).stream()
-                                            : Optional.<VerifyingKey>empty().stream())
-                            .filter(signer -> texts.contains(signer.fingerprint()))
-                            .findFirst();
+            case Fingerprints(var texts) -> repository.successions().trust(texts);
             case None _ -> Optional.empty();
         };
     }

@@ -18,6 +18,7 @@ import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -83,23 +84,23 @@ class RestorePointResolverTest {
         return new Backup(manifest, by(OURS), Optional.of(proof), false);
     }
 
-    private static RestorePointResolver among(TrustedSigners trust, Backup... backups) {
+    private static RestorePointResolver among(Optional<VerifyingKey> trust, Backup... backups) {
         return among(trust, HighWatermark.NONE, backups);
     }
 
     private static RestorePointResolver among(
-            TrustedSigners trust, HighWatermark highest, Backup... backups) {
+            Optional<VerifyingKey> trust, HighWatermark highest, Backup... backups) {
         return among(trust, highest, 0, backups);
     }
 
     private static RestorePointResolver among(
-            TrustedSigners trust, HighWatermark highest, int waiting, Backup... backups) {
+            Optional<VerifyingKey> trust, HighWatermark highest, int waiting, Backup... backups) {
         var catalog = new Catalog("dev", List.of(backups), List.of(), List.of());
         return new RestorePointResolver(
                 new RestorableCatalog(
                         catalog,
                         new LogCatalog("dev", List.of(), List.of(), List.of()),
-                        trust.key(catalog),
+                        trust,
                         highest,
                         waiting),
                 new LogSearch((_, _) -> {
@@ -114,8 +115,8 @@ class RestorePointResolverTest {
         return chooser.resolve(target).orThrow().chain().base();
     }
 
-    private static TrustedSigners ours() {
-        return new TrustedSigners.Known(OURS.verifyingKey());
+    private static Optional<VerifyingKey> ours() {
+        return Optional.of(OURS.verifyingKey());
     }
 
     private static OperatorException refusal(RestorePointResolver chooser, RestoreTarget target) {
@@ -355,7 +356,7 @@ class RestorePointResolverTest {
     void reportsFingerprintOfUntrustedKey() throws Exception {
         var refusal =
                 refusal(
-                        among(new TrustedSigners.None(), backup(1, by(FOREIGN))),
+                        among(Optional.empty(), backup(1, by(FOREIGN))),
                         new RestoreTarget.Latest());
 
         assertThat(refusal.failure()).isEqualTo(Failure.WRONG_KEY);
@@ -363,10 +364,8 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void selectsBackupSignedByTrustedFingerprint() throws Exception {
-        var trust =
-                new TrustedSigners.Fingerprints(
-                        List.of("SHA256:x", FOREIGN.verifyingKey().fingerprint()));
+    void selectsBackupSignedByPredecessorOfTrustedKey() throws Exception {
+        var trust = Optional.of(OURS.verifyingKey().succeeding(List.of(FOREIGN.verifyingKey())));
 
         var taken = chosen(among(trust, backup(1, by(FOREIGN))), new RestoreTarget.Latest());
 
@@ -377,7 +376,7 @@ class RestorePointResolverTest {
     void refusesUnsignedBackupRegardlessOfTrust() throws Exception {
         var unsigned = backup(1, new SignatureStatus.Unsigned());
 
-        for (var trust : List.of(ours(), new TrustedSigners.Fingerprints(List.of("SHA256:x")))) {
+        for (var trust : List.of(ours(), Optional.<VerifyingKey>empty())) {
             assertThat(refusal(among(trust, unsigned), new RestoreTarget.Latest()).failure())
                     .isEqualTo(Failure.MISMATCH);
         }

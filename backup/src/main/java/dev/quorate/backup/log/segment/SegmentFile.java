@@ -127,7 +127,7 @@ public final class SegmentFile {
 
     public static void requireSigner(Segment segment, VerifyingKey trusted)
             throws SegmentException {
-        if (!segment.signer().equals(trusted)) {
+        if (!trusted.accepts(segment.signer())) {
             throw new SegmentException(
                     Kind.FOREIGN,
                     "%s, expected %s"

@@ -1,0 +1,147 @@
+package dev.quorate.backup.repository;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.CatalogReader;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.SmallObject;
+import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Reads and writes the records in which a signing key endorses the keys that it replaced.
+///
+/// The replaced key is lost, so only the new key signs a record, and anyone who can write to the
+/// store can add one. Trust therefore extends only from a key to its predecessors, never to a
+/// successor. The only effect on a replaced key is that its manager stops writing and reports it.
+public record Successions(BackupStore store, RepositoryLayout layout) {
+    private static final String PREDECESSORS = "predecessors";
+
+    /// The claim that a key was replaced.
+    ///
+    /// @param successor the fingerprint of the new key according to the store, or `unknown`
+    public record Replacement(ObjectKey record, String successor) {
+        /// Describes the claim for the operator.
+        public String text() {
+            return "another manager took over the backups with a new signing key (%s)"
+                    .formatted(successor);
+        }
+
+        /// Returns the remedy for a forged record.
+        public String undo() {
+            return "if the cluster was not adopted on another machine, delete %s from the store, and check who can write there"
+                    .formatted(record);
+        }
+    }
+
+    /// Returns a key that accepts the signers with these fingerprints and their predecessors, or
+    /// empty if none of them has signed anything in the repository.
+    public Optional<VerifyingKey> trust(List<String> fingerprints) throws IOException {
+        var signers = new ArrayList<>(successors());
+        new RepositoryOwnership(store, layout).signer().ifPresent(signers::add);
+        if (!signers.stream().map(VerifyingKey::fingerprint).toList().containsAll(fingerprints)) {
+            for (var backup : new CatalogReader(store, layout, Optional.empty()).read().backups()) {
+                if (backup.signatureStatus() instanceof SignatureStatus.Signed(var signer)) {
+                    signers.add(signer);
+                }
+            }
+        }
+        return signers.stream()
+                .filter(signer -> fingerprints.contains(signer.fingerprint()))
+                .reduce((one, other) -> one.succeeding(other.accepted()));
+    }
+
+    /// Returns the key with the predecessors that it has endorsed.
+    VerifyingKey withPredecessors(VerifyingKey key) throws IOException {
+        return successors().stream()
+                .filter(key::equals)
+                .reduce(key, (one, other) -> one.succeeding(other.accepted()));
+    }
+
+    private List<VerifyingKey> successors() throws IOException {
+        var successors = new ArrayList<VerifyingKey>();
+        try (var objects = store.list(layout.successions())) {
+            for (var object : objects.toList()) {
+                successor(object.key()).ifPresent(successors::add);
+            }
+        }
+        return successors;
+    }
+
+    /// Returns the signer of a record with its predecessors, or empty if the record is invalid.
+    private Optional<VerifyingKey> successor(ObjectKey record) throws IOException {
+        try {
+            var json = SignedJson.read(SmallObject.read(store, record));
+            var earlier = json.fields().strings(PREDECESSORS).stream().map(VerifyingKey::parse);
+            return json.signatureStatus() instanceof SignatureStatus.Signed(var signer)
+                    ? Optional.of(signer.succeeding(earlier.toList()))
+                    : Optional.empty();
+        } catch (NoSuchFileException
+                | DocumentException
+                | UnreadableException
+                | IllegalArgumentException invalid) {
+            return Optional.empty();
+        }
+    }
+
+    /// Finds a record that replaces the trusted key or a predecessor with an untrusted key. Of two
+    /// managers that take over at once, the second finds the record of the first.
+    public Optional<Replacement> replacement(VerifyingKey trusted) throws IOException {
+        for (var key : trusted.accepted()) {
+            var record = layout.succession(key);
+            if (store.find(record).isPresent()) {
+                var successor = successor(record);
+                if (successor
+                        .filter(next -> trusted.accepts(next) && next.predecessors().contains(key))
+                        .isEmpty()) {
+                    var name = successor.map(VerifyingKey::fingerprint).orElse("unknown");
+                    return Optional.of(new Replacement(record, name));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// @throws OperatorException [Failure#REFUSED] if another key has replaced this one
+    void requireCurrent(VerifyingKey own) throws IOException {
+        var replaced = replacement(own);
+        if (replaced.isPresent()) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.SIGNER_REPLACED,
+                    "this manager has stopped writing to the store: " + replaced.get().text(),
+                    "The backups are unchanged.",
+                    replaced.get().undo()
+                            + "\nto take the backups back, run cluster adopt again with --trust"
+                            + " FINGERPRINT, which the other manager printed\n"
+                            + "quorate cluster forget %s  # leaves the backups to the other manager"
+                                    .formatted(layout.cluster()));
+        }
+    }
+
+    /// Stores the missing records of a key's predecessors.
+    void publish(SigningKey key) throws IOException, InterruptedException {
+        var earlier = key.verifyingKey().predecessors();
+        var names = earlier.stream().map(VerifyingKey::toBase64).toList();
+        for (var predecessor : earlier) {
+            var record = layout.succession(predecessor);
+            var content = SignedJson.write(Map.of("format", 1, PREDECESSORS, names), key);
+            if (store.find(record).isEmpty() && !SmallObject.publish(store, record, content)) {
+                requireCurrent(key.verifyingKey());
+            }
+        }
+    }
+}

@@ -1,0 +1,247 @@
+package dev.quorate.backup.repository;
+
+import static dev.quorate.backup.repository.GoldenBackup.CLUSTER;
+import static dev.quorate.backup.repository.GoldenBackup.NOON;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.retention.Pruner;
+import dev.quorate.backup.retention.RetentionPolicy;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Tests a repository whose signing key is replaced, by its owner or by an attacker.
+class SuccessionsTest {
+    @TempDir private Path root;
+    private StoredCluster stored;
+    private SigningKey first;
+    private Manifest oldest;
+
+    @BeforeEach
+    void store() throws Exception {
+        stored = new StoredCluster(root);
+        first = stored.key;
+        claim(first);
+        oldest = stored.snapshot(NOON);
+    }
+
+    @AfterEach
+    void close() {
+        stored.close();
+    }
+
+    @Test
+    void newestFingerprintCoversAllEarlierKeys() throws Exception {
+        var before = stored.segments(stored.start(oldest.revision()), 2);
+        var second = takeOver(first);
+        var between = stored.segments(before.getLast().end(), 2, second);
+        var third = takeOver(second);
+        stored.segments(between.getLast().end(), 2, third);
+
+        assertThat(lastRevision(trust(third))).isEqualTo(oldest.revision() + 60);
+        assertThat(stored.backups.log(trust(third)).catalog().problems()).isEmpty();
+        assertThat(stored.backups.successions().replacement(trust(third))).isEmpty();
+        assertThat(stored.backups.namedSigner().orElseThrow().accepted())
+                .containsExactlyElementsOf(third.verifyingKey().accepted());
+    }
+
+    @Test
+    void earlierFingerprintDoesNotCoverSuccessorButReportsIt() throws Exception {
+        var before = stored.segments(stored.start(oldest.revision()), 2);
+        var second = takeOver(first);
+        stored.segments(before.getLast().end(), 2, second);
+
+        assertThat(lastRevision(trust(first))).isEqualTo(oldest.revision() + 20);
+        assertThat(stored.backups.successions().replacement(trust(first)).orElseThrow().text())
+                .contains(second.verifyingKey().fingerprint());
+        assertThat(lastRevision(trust(first, second))).isEqualTo(oldest.revision() + 40);
+        assertThat(stored.backups.successions().replacement(trust(first, second))).isEmpty();
+    }
+
+    @Test
+    void trustsOnlyKeysThatSignedSomething() throws Exception {
+        var unknown = SigningKey.create();
+
+        assertThat(stored.backups.successions().trust(fingerprints(unknown))).isEmpty();
+        assertThat(trust(unknown, first).accepted()).containsExactly(first.verifyingKey());
+    }
+
+    @Test
+    void successorPrunesEarlierBackupsUnlessEitherKeyHoldsThem() throws Exception {
+        var heldLater = stored.snapshot(NOON.plusSeconds(60));
+        stored.snapshot(NOON.plusSeconds(120));
+        stored.backups.hold(oldest, "wanted", first);
+        var second = takeOver(first);
+        stored.backups.hold(heldLater, "wanted", second);
+        var newest = stored.snapshot(NOON.plusSeconds(180), second);
+        var backups = stored.backups.trusting(second.verifyingKey());
+        var pruner =
+                new Pruner(
+                        backups,
+                        backups.log(second.verifyingKey()),
+                        second,
+                        new RetentionPolicy(1, Duration.ZERO),
+                        InstantSource.fixed(NOON.plusSeconds(3600)));
+
+        assertThat(pruner.plan().backups().removed()).hasSize(1);
+        pruner.run(() -> {});
+
+        assertThat(backups.catalog().backups())
+                .extracting(Backup::manifest)
+                .containsExactly(oldest, heldLater, newest);
+    }
+
+    @Test
+    void verificationRecordOfSuccessorCountsOnlyIfItIsTrusted() throws Exception {
+        var second = takeOver(first);
+        stored.backups.record(
+                new VerificationRecord(
+                        oldest.id(),
+                        oldest.lineage(),
+                        oldest.stored(),
+                        VerificationLevel.CORRUPT,
+                        Optional.of("checksum mismatch"),
+                        Optional.empty(),
+                        "test",
+                        NOON.plusSeconds(60)),
+                second);
+
+        assertThat(level(trust(second))).isEqualTo(VerificationLevel.CORRUPT);
+        assertThat(level(trust(first))).isEqualTo(VerificationLevel.STRUCTURE);
+    }
+
+    @Test
+    void replacedKeyNeitherWritesNorDeletesUntilTheRecordIsDeleted() throws Exception {
+        var fenced =
+                BackupRepository.open(
+                        new FencedStore(stored.store, CLUSTER, first.verifyingKey()), CLUSTER);
+        takeOver(first);
+
+        expectStopped(first, () -> fenced.hold(oldest, "wanted", first));
+        expectStopped(first, () -> fenced.delete(oldest));
+        expectStopped(first, () -> claim(first));
+        assertThat(stored.catalog().backups()).extracting(Backup::held).containsExactly(false);
+
+        Files.delete(record(first));
+        claim(first);
+        fenced.hold(oldest, "wanted", first);
+        assertThat(stored.verify().problems()).isEmpty();
+    }
+
+    @Test
+    void secondOfTwoConcurrentTakeoversIsRefused() throws Exception {
+        var late = SigningKey.create().succeeding(trust(first).accepted());
+        var winner = takeOver(first);
+
+        expectStopped(first, () -> claim(late));
+        claim(winner);
+    }
+
+    @Test
+    void successorRestoresDeletedRecord() throws Exception {
+        var second = takeOver(first);
+        Files.delete(record(first));
+        assertThat(trust(second).accepts(first.verifyingKey())).isFalse();
+
+        claim(second);
+
+        assertThat(trust(second).accepts(first.verifyingKey())).isTrue();
+    }
+
+    /// Either would keep a real successor from storing its record, so neither may be ignored.
+    @Test
+    void copiedOrDamagedRecordIsReported() throws Exception {
+        var second = takeOver(first);
+
+        StoredCluster.copy(record(first), record(second));
+        expectStopped(second, () -> claim(second));
+
+        StoredCluster.replace(record(second), new byte[] {1});
+        expectStopped(second, () -> claim(second));
+    }
+
+    @Test
+    void editedRecordEndorsesNoKey() throws Exception {
+        var second = takeOver(first);
+        var attacker = SigningKey.create().verifyingKey();
+        var text = Files.readString(record(first));
+        assertThat(text).contains(first.verifyingKey().toBase64());
+
+        Files.delete(record(first));
+        Files.writeString(
+                record(first), text.replace(first.verifyingKey().toBase64(), attacker.toBase64()));
+
+        assertThat(trust(second).accepts(attacker)).isFalse();
+    }
+
+    private void expectStopped(SigningKey replaced, ThrowingCallable write) {
+        assertThatThrownBy(write)
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused -> {
+                            assertThat(refused.code()).isEqualTo(ErrorCode.SIGNER_REPLACED);
+                            assertThat(refused.remedy())
+                                    .contains(record(replaced).getFileName().toString())
+                                    .doesNotContain("SHA256:");
+                        });
+    }
+
+    private SigningKey takeOver(SigningKey earlier) throws Exception {
+        var next = SigningKey.create().succeeding(trust(earlier).accepted());
+        claim(next);
+        return next;
+    }
+
+    private void claim(SigningKey key) throws Exception {
+        stored.backups.claim(GoldenBackup.clusterManifest(key.verifyingKey().fingerprint()), key);
+    }
+
+    private VerifyingKey trust(SigningKey... keys) throws IOException {
+        return stored.backups.successions().trust(fingerprints(keys)).orElseThrow();
+    }
+
+    private static List<String> fingerprints(SigningKey... keys) {
+        return Stream.of(keys).map(key -> key.verifyingKey().fingerprint()).toList();
+    }
+
+    private Path record(SigningKey replaced) {
+        var key = new RepositoryLayout(CLUSTER).succession(replaced.verifyingKey());
+        return root.resolve("store").resolve(key.text());
+    }
+
+    private VerificationLevel level(VerifyingKey trusted) throws IOException {
+        return stored.backups.trusting(trusted).catalog().backups().getFirst().level();
+    }
+
+    private long lastRevision(VerifyingKey trusted) throws IOException {
+        return RecoveryWindow.of(stored.catalog(), stored.backups.log(trusted).catalog(), trusted)
+                .newest()
+                .getFirst()
+                .last();
+    }
+}

@@ -1,0 +1,97 @@
+package dev.quorate.app.adoption;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.codec.SpecResult;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// The continuation of a repository whose signing key is not in the state directory.
+///
+/// @param earlier the key that the operator trusts, with its predecessors
+/// @param lineage the newest lineage, which continues if etcd still has the same history
+/// @param spec the spec as of the last backup
+record Takeover(
+        VerifyingKey earlier, Optional<LineageManifest> lineage, Optional<ClusterSpec> spec) {
+    /// @throws OperatorException if nothing in the repository has one of these fingerprints
+    static VerifyingKey trusted(BackupRepository repository, List<String> fingerprints)
+            throws IOException {
+        return repository
+                .successions()
+                .trust(fingerprints)
+                .orElseThrow(() ->
+                        refused(
+                                ErrorCode.SIGNER_NOT_KNOWN,
+                                "the store has no backups of cluster %s that are signed by %s"
+                                        .formatted(
+                                                repository.cluster(),
+                                                String.join(" or ", fingerprints)),
+                                "check the name and the store, and pass the fingerprint that"
+                                        + " cluster adopt printed as \"Signing key\""));
+    }
+
+    /// @throws OperatorException if the key was replaced before, or the cluster must be recovered
+    ///   from its escrow
+    static Takeover of(BackupRepository repository, VerifyingKey earlier, SpecReader reader)
+            throws IOException {
+        var replaced = repository.successions().replacement(earlier);
+        if (replaced.isPresent()) {
+            throw refused(
+                    ErrorCode.SIGNER_REPLACED,
+                    "the trusted key is outdated: " + replaced.get().text(),
+                    "pass the fingerprint that the other manager printed with --trust\n"
+                            + replaced.get().undo());
+        }
+        var spec =
+                repository
+                                        .spec(earlier)
+                                        .map(text -> reader.readStored("cluster.json", text))
+                                        .orElse(null)
+                                instanceof SpecResult.Valid(var valid)
+                        ? Optional.of(valid)
+                        : Optional.<ClusterSpec>empty();
+        if (spec.filter(old -> old.external().isEmpty() && !old.backup().escrow().isEmpty())
+                .isPresent()) {
+            throw refused(
+                    ErrorCode.CLUSTER_MANAGED,
+                    "the backups belong to a managed cluster, and adopting it would overwrite the"
+                            + " escrow of its CA keys",
+                    "recover its manager with dr recover-manager, or use another store prefix");
+        }
+        return new Takeover(
+                earlier,
+                repository.lineages(earlier).manifests().stream()
+                        .max(Comparator.comparing(LineageManifest::openedAt)),
+                spec);
+    }
+
+    private static OperatorException refused(ErrorCode code, String problem, String remedy) {
+        var failure = code == ErrorCode.SIGNER_NOT_KNOWN ? Failure.WRONG_KEY : Failure.REFUSED;
+        return new OperatorException(failure, code, problem, "Nothing was changed.", remedy);
+    }
+
+    /// Keeps the earlier backup settings that no option names. The defaults would stop encrypting,
+    /// and prune backups that the earlier retention kept.
+    static ClusterSpec inherit(ClusterSpec requested, BackupSettings earlier) {
+        var given = requested.backup();
+        return requested.withBackup(
+                new BackupSettings(
+                        given.store(),
+                        given.recipients().isEmpty() ? earlier.recipients() : given.recipients(),
+                        given.escrow().isEmpty() ? earlier.escrow() : given.escrow(),
+                        earlier.snapshots(),
+                        earlier.archive(),
+                        earlier.retention(),
+                        earlier.verification()));
+    }
+}

@@ -1,0 +1,291 @@
+package dev.quorate.tests.adoption;
+
+import static dev.quorate.tests.adoption.AdoptedCluster.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.ExternalEtcd.Transport;
+import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/// Tests `cluster adopt --trust`, which continues the backups of a lost manager.
+class TakeoverIT {
+    private static final String RECIPIENT =
+            "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj";
+    private static final String IDENTITY =
+            "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX";
+
+    @RegisterExtension private final Quorate old = Quorate.forEachTest();
+    @RegisterExtension private final Quorate next = Quorate.forEachTest();
+
+    @TempDir private Path directory;
+
+    private Path store;
+    private ExternalEtcd etcd;
+
+    @BeforeEach
+    void start() throws Exception {
+        store = Files.createDirectories(directory.resolve("store"));
+        etcd = ExternalEtcd.start("3.6.16", directory.resolve("etcd"), 1, Transport.PLAIN);
+        etcd.etcdctl("put", "key", "first");
+    }
+
+    @AfterEach
+    void stop() {
+        etcd.close();
+    }
+
+    @Test
+    void continuesTheBackupsUnderANewKeyAndStopsTheOldManager() throws Exception {
+        var first = old.succeed(adopt("-o", "json")).json();
+        var oldKey = first.path("signer").asString();
+        var oldBackup = first.path("backup").path("id").asString();
+        etcd.etcdctl("put", "key", "second");
+        var untouched = files();
+
+        next.run(adopt()).expectRefusal(6, "quorate cluster adopt prod", "--trust FINGERPRINT");
+        next.run(adopt("--trust", "SHA256:wrong")).expectRefusal(12, "signed by SHA256:wrong");
+        assertThat(files()).isEqualTo(untouched);
+        assertThat(next.home().resolve("clusters/prod")).doesNotExist();
+
+        var run = next.succeed(adopt("--trust", oldKey));
+
+        var newKey = signer(run);
+        assertThat(newKey).isNotEqualTo(oldKey);
+        assertThat(run.out()).contains("Save the new fingerprint");
+        assertThat(signer(next.succeed(adopt("--trust", oldKey)))).isEqualTo(newKey);
+        next.succeed("backup", "verify", "--all", "-c", "prod");
+        elsewhere("--to-snapshot", oldBackup, "--trust", newKey).expect(0);
+        elsewhere("--latest", "--trust", oldKey)
+                .expectRefusal(12, "new signing key", "--to-revision 2");
+        old.run("backup", "now", "-c", "prod")
+                .expectRefusal(6, "another manager took over", "quorate cluster forget prod");
+        next.succeed(
+                "backup",
+                "prune",
+                "-c",
+                "prod",
+                "--keep",
+                "1",
+                "--window",
+                "0s",
+                "--confirm",
+                "prod",
+                "--yes");
+        assertThat(next.succeed("backup", "list", "-c", "prod").out()).doesNotContain(oldBackup);
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void archiveContinuesWhileRunningDaemonsTakeTurns(boolean encrypted) throws Exception {
+        var identity = Files.writeString(directory.resolve("identity"), IDENTITY).toString();
+        var first =
+                encrypted
+                        ? new AdoptedCluster(old, etcd, directory, "--recipient", RECIPIENT)
+                        : new AdoptedCluster(old, etcd, directory);
+        var states = new TreeMap<Long, Map<String, String>>();
+        first.startDaemon();
+        archive(first, identity, states);
+        var lineage = first.lineage();
+
+        var second = new AdoptedCluster(next, etcd, directory, "--trust", signer(old));
+        expectStopped(first, states);
+        second.startDaemon();
+        archive(second, identity, states);
+
+        old.succeed(adopt("--trust", signer(next)));
+        archive(first, identity, states);
+        await("the other daemon to stop", () -> second.status().out(), this::saysWhy);
+
+        assertThat(first.lineage()).isEqualTo(lineage);
+        assertThat(first.window().path("gaps")).isEmpty();
+        assertThat(first.status().expect(0).out().contains("encrypted")).isEqualTo(encrypted);
+        for (var state : states.entrySet()) {
+            var revision = state.getKey().toString();
+            assertThat(first.restored("--to-revision", revision, "--identity", identity))
+                    .isEqualTo(state.getValue());
+        }
+        old.succeed("backup", "verify", "--all", "-c", "prod", "--identity", identity);
+        elsewhere("--latest", "--trust", signer(old), "--identity", identity).expect(0);
+    }
+
+    /// Writes a key and checks that the daemon reports why it does not upload it.
+    private void expectStopped(AdoptedCluster replaced, Map<Long, Map<String, String>> states)
+            throws Exception {
+        var before = files();
+        states.put(replaced.put("while", "no daemon archives"), replaced.live());
+        await(
+                "the daemon to stop",
+                () -> replaced.status().toString().replaceAll("\\s+", " "),
+                text ->
+                        text.contains("archiving is failing: this manager has stopped writing")
+                                && text.contains("quorate cluster forget prod"));
+        old.run("backup", "verify", "-c", "prod").expectRefusal(6, "another manager took over");
+        assertThat(files()).isEqualTo(before);
+    }
+
+    private boolean saysWhy(String status) {
+        return status.replaceAll("\\s+", " ").contains("another manager took over");
+    }
+
+    private static void archive(
+            AdoptedCluster cluster, String identity, Map<Long, Map<String, String>> states)
+            throws Exception {
+        long revision = cluster.put("key", UUID.randomUUID().toString());
+        var live = cluster.live();
+        states.put(revision, live);
+        await(
+                "revision " + revision + " in the store",
+                () -> cluster.restored("--latest", "--identity", identity),
+                live::equals);
+    }
+
+    @Tag("full")
+    @Test
+    void recordsTheGapIfEtcdWasCompactedWithoutAManager() throws Exception {
+        var first = new AdoptedCluster(old, etcd, directory);
+        var daemon = first.startDaemon();
+        long archived = first.assertArchivesWrites();
+        daemon.kill();
+        first.put("key", "lost");
+        first.put("key", "lost too");
+        etcd.etcdctl("compact", Long.toString(first.put("key", "kept")));
+
+        var second = new AdoptedCluster(next, etcd, directory, "--trust", signer(old));
+        second.startDaemon();
+        second.assertArchivesWrites();
+
+        assertThat(second.window().path("gaps")).hasSize(1);
+        assertThat(second.restored("--to-revision", Long.toString(archived)))
+                .containsEntry("key", "first");
+        assertThat(second.restored("--to-revision", Long.toString(archived + 1))).isEmpty();
+    }
+
+    @Tag("full")
+    @Test
+    void startsANewLineageIfEtcdWasRebuilt() throws Exception {
+        var first = new AdoptedCluster(old, etcd, directory);
+        var lineage = first.lineage();
+        etcd.recreate();
+
+        var run = next.succeed(adopt("--trust", signer(old)));
+
+        assertThat(run.err()).contains("earlier data is in lineage " + lineage);
+        next.succeed("backup", "verify", "--all", "-c", "prod");
+        elsewhere("--to-revision", lineage + "@2", "--trust", signer(run)).expect(0);
+    }
+
+    @Tag("full")
+    @Test
+    void continuesAfterEtcdWasRestoredFromTheSameBackups() throws Exception {
+        var first = new AdoptedCluster(old, etcd, directory);
+        var daemon = first.startDaemon();
+        long archived = first.assertArchivesWrites();
+        daemon.kill();
+        var state = first.live();
+        var file = directory.resolve("restored.db");
+        old.succeed("restore", "run", "--latest", "--to-file", file.toString(), "--yes");
+        etcd.restore(file);
+
+        var second = new AdoptedCluster(next, etcd, directory, "--trust", signer(old));
+        second.startDaemon();
+        second.assertArchivesWrites();
+
+        assertThat(second.restored("--to-revision", Long.toString(archived))).isEqualTo(state);
+        next.succeed("backup", "verify", "--all", "-c", "prod");
+    }
+
+    @Tag("full")
+    @Test
+    void refusesAnOutdatedFingerprintAndCompletesAnInterruptedTakeover() throws Exception {
+        var oldKey = signer(old.succeed(adopt()));
+        var obstacle = Files.createFile(store.resolve("prod/successions"));
+
+        var failed = next.run(adopt("--trust", oldKey));
+        assertThat(failed.err()).contains("the first backup failed");
+        Files.delete(obstacle);
+        var newKey = signer(next.succeed(adopt("--trust", oldKey)));
+
+        assertThat(failed.err()).contains(newKey);
+        var third = new InProcessCli(directory.resolve("third"));
+        third.run(adopt("--trust", oldKey)).expectRefusal(6, "the trusted key is outdated");
+        assertThat(third.succeed(adopt("--trust", oldKey, "--trust", newKey)).out())
+                .contains(oldKey, newKey);
+        third.succeed("backup", "verify", "--all", "-c", "prod");
+    }
+
+    @Tag("full")
+    @Test
+    void doesNotOverwriteTheEscrowOfAManagedCluster() throws Exception {
+        old.create("prod", 1, "3.6.16");
+        var spec = Files.readString(old.home().resolve("clusters/prod/cluster.yaml"));
+        var copy =
+                Files.writeString(
+                        directory.resolve("copy.yaml"),
+                        spec.replace(
+                                "  backup:\n",
+                                "  backup:\n    escrow: {recipients: [%s]}\n"
+                                        .formatted(RECIPIENT)));
+        old.succeed("cluster", "apply", "-c", "prod", "-f", copy.toString(), "--yes");
+        store = old.home().resolve("store");
+        old.succeed("backup", "now", "-c", "prod");
+
+        next.run(adopt("--trust", signer(old))).expectRefusal(6, "overwrite the escrow");
+    }
+
+    private String[] adopt(String... more) {
+        return AdoptedCluster.adopt(etcd.adoptFlags(), store, more);
+    }
+
+    private static String signer(CommandRun adoption) {
+        return adoption.out().replaceFirst("(?s).*Signing key: (\\S+).*", "$1");
+    }
+
+    private static String signer(Quorate manager) throws IOException {
+        return ClusterPki.open(manager.home().resolve("clusters/prod/pki"))
+                .signer()
+                .verifyingKey()
+                .fingerprint();
+    }
+
+    /// Restores to a file on a machine that has no state.
+    private CommandRun elsewhere(String... options) {
+        var file = directory.resolve(UUID.randomUUID() + ".db").toString();
+        var arguments = new ArrayList<>(List.of("restore", "run", "-c", "prod", "--yes"));
+        arguments.addAll(List.of("--store", "file://" + store, "--to-file", file));
+        arguments.addAll(List.of(options));
+        return new InProcessCli(directory.resolve("empty")).run(arguments.toArray(String[]::new));
+    }
+
+    private List<String> files() throws IOException {
+        try (Stream<Path> files = Files.walk(store)) {
+            return files.filter(Files::isRegularFile)
+                    .map(file -> file + " " + file.toFile().lastModified())
+                    .sorted()
+                    .toList();
+        }
+    }
+}
