@@ -1,5 +1,6 @@
 package dev.quorate.certs;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -52,6 +53,21 @@ class SigningKeyTest {
         assertThat(key.verifyingKey().verify(CONTENT, loaded.sign(CONTENT))).isTrue();
         assertThat(mode(file)).isEqualTo("rw-------");
         assertThat(mode(file.resolveSibling(""))).isEqualTo("rwx------");
+    }
+
+    @Test
+    void keepsItsPredecessorsInThePkiDirectory() throws Exception {
+        var earlier = SigningKey.create().verifyingKey();
+
+        ClusterPki.importSigner(directory, key.succeeding(List.of(earlier)));
+
+        var loaded = ClusterPki.open(directory).signer().verifyingKey();
+        assertThat(loaded.accepted()).containsExactly(key.verifyingKey(), earlier);
+        assertThat(earlier.accepts(loaded)).isFalse();
+        Files.writeString(directory.resolve("signer/predecessors"), "damaged\n");
+        assertThatThrownBy(() -> ClusterPki.open(directory).signer())
+                .isInstanceOf(OperatorException.class)
+                .hasMessageContaining("predecessors");
     }
 
     @Test

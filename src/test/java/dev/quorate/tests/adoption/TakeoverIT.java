@@ -65,7 +65,9 @@ class TakeoverIT {
         etcd.etcdctl("put", "key", "second");
         var untouched = files();
 
-        next.run(adopt()).expectRefusal(6, "quorate cluster adopt prod", "--trust FINGERPRINT");
+        var refused = next.run(adopt());
+        refused.expectRefusal(6, "quorate cluster adopt prod", "--trust FINGERPRINT");
+        assertThat(refused.err()).doesNotContain(oldKey, "--yes");
         next.run(adopt("--trust", "SHA256:wrong")).expectRefusal(12, "signed by SHA256:wrong");
         assertThat(files()).isEqualTo(untouched);
         assertThat(next.home().resolve("clusters/prod")).doesNotExist();
