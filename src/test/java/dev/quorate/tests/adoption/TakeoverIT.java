@@ -10,6 +10,7 @@ import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.StateEtcd;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -237,6 +239,22 @@ class TakeoverIT {
         assertThat(third.succeed(adopt("--trust", oldKey, "--trust", newKey)).out())
                 .contains(oldKey, newKey);
         third.succeed("backup", "verify", "--all", "-c", "prod");
+    }
+
+    @Tag("full")
+    @Test
+    void sharesThePredecessorsWithOtherManagers() throws Exception {
+        var oldKey = signer(old.succeed(adopt()));
+        try (var state = StateEtcd.start(directory.resolve("state"))) {
+            var clock = InstantSource.system();
+
+            new InProcessCli(directory.resolve("a"), clock, state.variables())
+                    .succeed(adopt("--trust", oldKey));
+
+            var peer = new InProcessCli(directory.resolve("b"), clock, state.variables());
+            assertThat(peer.succeed("backup", "verify", "--all", "-o", "json").json().path("items"))
+                    .hasSize(2);
+        }
     }
 
     @Tag("full")
