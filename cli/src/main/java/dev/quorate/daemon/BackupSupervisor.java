@@ -26,6 +26,8 @@ final class BackupSupervisor implements AutoCloseable {
     /// Longer than an archiver needs to close and upload its last segment.
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
+    private static final Duration ESCROW_INTERVAL = Duration.ofSeconds(5);
+
     private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
@@ -63,6 +65,11 @@ final class BackupSupervisor implements AutoCloseable {
                                         () ->
                                                 activity.record(
                                                         collector.lastView(), streaming(name))),
+                                Worker.periodic(
+                                        "escrow",
+                                        name,
+                                        ESCROW_INTERVAL,
+                                        () -> automation.updateEscrow(cluster)),
                                 Worker.periodic(
                                         "backup-results",
                                         name,

@@ -259,6 +259,20 @@ class TakeoverIT {
 
     @Tag("full")
     @Test
+    void escrowCarriesThePredecessors() throws Exception {
+        var oldKey = signer(old.succeed(adopt("--escrow-recipient", RECIPIENT)));
+        var newKey = signer(next.succeed(adopt("--trust", oldKey)));
+        var identity = Files.writeString(directory.resolve("identity"), IDENTITY).toString();
+        var third = new InProcessCli(directory.resolve("third"));
+
+        third.succeed("dr", "recover-manager", "--store", "file://" + store, "--identity", identity, "--trust", newKey, "--yes");
+
+        assertThat(third.succeed("backup", "verify", "--all", "-o", "json").json().path("items"))
+                .hasSize(2);
+    }
+
+    @Tag("full")
+    @Test
     void doesNotOverwriteTheEscrowOfAManagedCluster() throws Exception {
         old.create("prod", 1, "3.6.16");
         var spec = Files.readString(old.home().resolve("clusters/prod/cluster.yaml"));

@@ -3,7 +3,6 @@ package dev.quorate.tests.inspection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -106,8 +105,10 @@ class RunbookIT {
         /// Runs a runbook command, replacing the identity placeholder with the real file.
         private String execute(InProcessCli by, List<String> command) {
             var words = new ArrayList<>(command);
-            encryption.ifPresent(
-                    keys -> Collections.replaceAll(words, "FILE", keys.identity().toString()));
+            encryption.ifPresent(keys -> {
+                Collections.replaceAll(words, "FILE", keys.identity().toString());
+                Collections.replaceAll(words, "ESCROW_IDENTITY", keys.recovery().toString());
+            });
             var run = by.confirming(ArchivedCluster.NAME, words.toArray(String[]::new));
             assertThat(run.exitCode()).as(run.toString()).isIn(DONE_OR_WARNED);
             return run.out();
@@ -196,13 +197,11 @@ class RunbookIT {
             var copy = Files.createDirectory(root.resolve("copy"));
             moveAllButMembers(home, copy);
             moveAllButMembers(copy, home);
-            execute(lost.get(0));
-            execute(lost.get(1));
+            lost.subList(lost.size() - 5, lost.size() - 3).forEach(this::execute);
             if (encryption.isPresent()) {
-                assertThat(lost).hasSize(7);
-                unpackEscrow(encryption.get(), home);
-                execute(lost.get(2));
-                execute(lost.get(3));
+                assertThat(lost).hasSize(6);
+                moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
+                assertThat(execute(lost.get(0))).contains("HEALTHY");
             }
 
             restoreElsewhere("second-manager", lost.subList(lost.size() - 3, lost.size()));
@@ -215,24 +214,6 @@ class RunbookIT {
                     Files.move(part, to.resolve(from.relativize(part)));
                 }
             }
-        }
-
-        private void unpackEscrow(EncryptionFixture keys, Path home) throws Exception {
-            var script = RunbookParser.escrowScript(runbook());
-            moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
-            var escrow = root.resolve("escrow.age");
-            try (var in =
-                    fixture.store.open(new ObjectKey(ArchivedCluster.NAME + "/escrow.age"), 0)) {
-                Files.copy(in, escrow);
-            }
-            keys.shell(
-                    script.replace("recovery.txt", keys.recovery().toString())
-                            .replace("escrow.age", escrow.toString()));
-            assertThat(
-                            home.resolve("clusters")
-                                    .resolve(ArchivedCluster.NAME)
-                                    .resolve("cluster.yaml"))
-                    .exists();
         }
 
         void loseQuorum() throws Exception {
@@ -256,7 +237,16 @@ class RunbookIT {
 
         void loseEverything() throws Exception {
             MemberProcess.killAll(fixture.quorate.home());
-            restoreElsewhere("new-machine", section("Everything is lost"));
+            var lost = section("Everything is lost");
+            if (encryption.isEmpty()) {
+                restoreElsewhere("new-machine", lost);
+                return;
+            }
+            assertThat(lost).hasSize(2);
+            DurableFiles.deleteTree(fixture.quorate.home());
+            execute(lost.get(0));
+            execute(lost.get(1));
+            expectKey(fixture.quorate, "dev", "app/0");
         }
 
         private void restoreElsewhere(String place, List<List<String>> commands) throws Exception {

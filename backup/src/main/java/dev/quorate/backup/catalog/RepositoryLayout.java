@@ -27,6 +27,10 @@ public record RepositoryLayout(String cluster) {
         return key("escrow.age");
     }
 
+    public ObjectKey escrowSequence() {
+        return key("escrow.json");
+    }
+
     public String successions() {
         return cluster + "/successions/";
     }

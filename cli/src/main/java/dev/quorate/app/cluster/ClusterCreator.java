@@ -17,6 +17,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -38,11 +39,13 @@ public record ClusterCreator(AppContext app) {
     /// @param file the result of [#read]
     /// @param localMembers ignored if there is a file
     /// @param version for local members; empty for the default
+    /// @param escrow the escrow recipients for local members
     public record Request(
             String name,
             Optional<ClusterSpec> file,
             int localMembers,
-            Optional<EtcdVersion> version) {
+            Optional<EtcdVersion> version,
+            List<String> escrow) {
         /// Returns the command line after `quorate`, for the journal and the lock.
         public String command() {
             return "cluster create " + name;
@@ -85,14 +88,9 @@ public record ClusterCreator(AppContext app) {
                 preview = cluster.preview(intent(cluster), spec);
             }
         } else {
-            preview =
-                    PlanPreview.ofNew(
-                            spec, ClusterRegistry.placements(spec), app.clock().instant());
+            preview = PlanPreview.ofNew(spec, Placement.initial(spec), app.clock().instant());
         }
-        var hosts =
-                ClusterRegistry.placements(spec).stream()
-                        .map(placement -> placement.host())
-                        .toList();
+        var hosts = Placement.initial(spec).stream().map(placement -> placement.host()).toList();
         return new DryRun(
                 DryRunResult.of(spec.name(), List.of(), preview),
                 spec.version().toString(),
@@ -132,8 +130,7 @@ public record ClusterCreator(AppContext app) {
     }
 
     private static Intent intent(Cluster cluster) throws IOException {
-        return new Intent.Create(
-                cluster.record().incarnation(), ClusterRegistry.placements(cluster.spec()));
+        return new Intent.Create(cluster.record().incarnation(), Placement.initial(cluster.spec()));
     }
 
     /// Returns the spec of an interrupted creation. A creation that was refused before its first
@@ -189,7 +186,8 @@ public record ClusterCreator(AppContext app) {
                         request.name(),
                         request.localMembers(),
                         request.version().orElse(EtcdVersion.DEFAULT),
-                        app.stateDirectory().root().resolve("data").resolve(request.name()));
+                        app.stateDirectory().root().resolve("data").resolve(request.name()))
+                .withEscrow(request.escrow());
     }
 
     /// Reads the spec of a new managed or external cluster.

@@ -8,6 +8,7 @@ import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ConnectionOptions;
+import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -61,6 +62,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     @Mixin private ConnectionOptions connection;
     @Mixin private StoreOptions store;
     @Mixin private TrustOption trust;
+    @Mixin private EscrowOption escrow;
 
     @Option(
             names = "--recipient",
@@ -89,6 +91,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         if (address.isEmpty() && !trust.fingerprints().isEmpty()) {
             throw usageError("--trust requires --store, the location of the existing backups");
         }
+        var escrowKeys = escrow.recipients(spec.commandLine());
         var service = new AdoptionService(app());
         var nodes = new NodeDiscovery(app(), name);
         var resolved =
@@ -123,7 +126,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         try {
             return new AdoptionFlow(service, terminal(), change, output.format, caller())
                     .adopt(
-                            service.spec(name, external, address, keys),
+                            service.spec(name, external, address, keys).withEscrow(escrowKeys),
                             secrets,
                             trust.fingerprints(),
                             true);

@@ -7,7 +7,6 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.observe.KnownMembers;
-import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -30,7 +29,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -38,12 +36,16 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Finds the clusters in a state directory, and creates the record and certificates of new ones.
 /// Bootstrapping the members is a separate operation.
 public final class ClusterRegistry {
+    /// The remedy for a state that has no clusters.
+    public static final String RECOVER_MANAGER =
+            "quorate dr recover-manager --store URL --identity FILE --trust FINGERPRINT"
+                    + "  # if the manager's state was lost";
+
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRegistry.class);
 
     private final StateDirectory stateDirectory;
@@ -60,20 +62,17 @@ public final class ClusterRegistry {
 
     /// @throws OperatorException [Failure#NOT_FOUND] if the cluster does not exist
     public Cluster open(String name) throws IOException {
-        var known =
-                stateDirectory
-                        .cluster(name)
-                        .orElseThrow(() ->
-                                new OperatorException(
-                                        Failure.NOT_FOUND,
-                                        ErrorCode.NO_SUCH_CLUSTER,
-                                        "cluster \"%s\" not found in %s"
-                                                .formatted(
-                                                        name,
-                                                        stateDirectory.stateStore().location("")),
-                                        "Nothing was changed.",
-                                        "quorate cluster list"));
-        return Cluster.open(stateDirectory, known, clock);
+        var known = stateDirectory.cluster(name);
+        if (known.isEmpty()) {
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.NO_SUCH_CLUSTER,
+                    "cluster \"%s\" not found in %s"
+                            .formatted(name, stateDirectory.stateStore().location("")),
+                    "Nothing was changed.",
+                    stateDirectory.clusters().isEmpty() ? RECOVER_MANAGER : "quorate cluster list");
+        }
+        return Cluster.open(stateDirectory, known.get(), clock);
     }
 
     /// Returns the cluster whose backups a name refers to. While a restore under the same name is
@@ -525,28 +524,5 @@ public final class ClusterRegistry {
                 "cluster \"%s\" already exists".formatted(name),
                 "Nothing was changed.",
                 "quorate cluster list  # then choose another name");
-    }
-
-    /// Places the initial members on the first hosts in the spec, spreading them over zones.
-    public static List<Placement> placements(ClusterSpec spec) {
-        var chosen = new ArrayList<HostSpec>();
-        while (chosen.size() < spec.members()) {
-            chosen.add(
-                    spec.hosts().stream()
-                            .filter(host -> !chosen.contains(host))
-                            .min(
-                                    Comparator.comparingLong(host ->
-                                            chosen.stream()
-                                                    .filter(other ->
-                                                            !host.zone().isEmpty()
-                                                                    && other.zone()
-                                                                            .equals(host.zone()))
-                                                    .count()))
-                            .orElseThrow());
-        }
-        var hosts = spec.hosts().stream().filter(chosen::contains).toList();
-        return IntStream.range(0, hosts.size())
-                .mapToObj(i -> new Placement(hosts.get(i).name(), spec.name() + "-" + (i + 1)))
-                .toList();
     }
 }

@@ -52,7 +52,7 @@ public final class StoredClusterState implements ClusterState {
     private static final String SPEC = "cluster.yaml";
     private static final String PKI = "pki";
     private static final String PASSWORD = "password";
-    private static final String COPIED_CA = "etcd-ca.crt";
+    public static final String COPIED_CA = "etcd-ca.crt";
     static final List<String> CREDENTIALS =
             List.of(PASSWORD, COPIED_CA, ExternalSpec.COPIED_CLIENT_FILE);
     private static final String RESTORE_ABANDONED = "restore-abandoned";
@@ -275,6 +275,16 @@ public final class StoredClusterState implements ClusterState {
 
     public Path scratch() throws IOException {
         return DurableFiles.directoryOfOwner(directory.resolve("scratch"));
+    }
+
+    /// Returns the file that an in-place restore installs.
+    public Path snapshot(String incarnation) {
+        return directory.resolve("scratch").resolve(incarnation + ".db");
+    }
+
+    @Override
+    public boolean hasSnapshot(String incarnation) {
+        return Files.exists(snapshot(incarnation));
     }
 
     @Override
