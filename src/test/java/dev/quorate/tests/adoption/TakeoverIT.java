@@ -265,7 +265,15 @@ class TakeoverIT {
         var identity = Files.writeString(directory.resolve("identity"), IDENTITY).toString();
         var third = new InProcessCli(directory.resolve("third"));
 
-        third.succeed("dr", "recover-manager", "--store", "file://" + store, "--identity", identity, "--trust", newKey, "--yes");
+        third.succeed(
+                "dr",
+                "recover-manager",
+                "--store",
+                "file://" + store,
+                "--identity",
+                identity,
+                "--trust",
+                newKey);
 
         assertThat(third.succeed("backup", "verify", "--all", "-o", "json").json().path("items"))
                 .hasSize(2);
