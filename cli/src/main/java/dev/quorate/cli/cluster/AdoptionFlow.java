@@ -32,9 +32,9 @@ record AdoptionFlow(
     /// Checks the cluster and the store and, unless this is a dry run, adopts the cluster.
     ///
     /// @param ask whether to ask for confirmation
-    int adopt(ClusterSpec spec, Map<Path, String> secrets, boolean ask)
+    int adopt(ClusterSpec spec, Map<Path, String> secrets, List<String> trust, boolean ask)
             throws IOException, InterruptedException {
-        var plan = service.plan(spec, secrets, terminal);
+        var plan = service.plan(spec, secrets, trust, terminal);
         var found = plan.summary();
         terminal.note(
                 "Cluster    etcd %s, %s, %s, revision %d"
@@ -84,6 +84,11 @@ record AdoptionFlow(
         backup.suspicions()
                 .forEach(reason -> terminal.note("warning: the backup is suspect: " + reason));
         terminal.data("Signing key: " + adopted.signer());
+        if (!adopted.earlierSigners().isEmpty()) {
+            terminal.data(
+                    "Save the new fingerprint. It also covers the earlier backups, and replaces "
+                            + String.join(", ", adopted.earlierSigners()));
+        }
         terminal.data("");
         terminal.data(
                 "Store this command outside this machine. It restores the latest point on any machine that can read the store%s:"
