@@ -69,7 +69,7 @@ final class DirectoryFailures {
         return failure(
                 ErrorCode.STORE_MISSING,
                 "the backup store %s does not exist or is not a directory".formatted(root),
-                "check the path and that its disk is mounted\nmkdir -m 700 -p %s  # to create a new store"
+                "check the path and that its disk is mounted, then run the command again\nmkdir -m 700 -p %s  # to create a new store"
                         .formatted(root),
                 null);
     }
@@ -79,7 +79,7 @@ final class DirectoryFailures {
                 ErrorCode.STORE_NOT_MOUNTED,
                 "the backup store %s is no longer the same directory: its disk may have been unmounted"
                         .formatted(root),
-                "findmnt -T %s  # check the mount, and mount the disk again".formatted(root),
+                "findmnt -T %s  # check the mount, mount the disk, then run the command again".formatted(root),
                 null);
     }
 
@@ -88,7 +88,7 @@ final class DirectoryFailures {
                 ErrorCode.STORE_MISSING,
                 "cannot create the backup store %s: %s does not exist"
                         .formatted(root, root.getParent()),
-                "check the path and that its disk is mounted\nmkdir -m 700 -p %s  # to create a new store"
+                "check the path and that its disk is mounted, then run the command again\nmkdir -m 700 -p %s  # to create a new store"
                         .formatted(root),
                 null);
     }
