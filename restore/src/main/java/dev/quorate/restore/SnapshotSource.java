@@ -106,11 +106,13 @@ public final class SnapshotSource implements DataSource, Closeable {
         DurableFiles.rename(file, cluster.state().snapshot(incarnation));
         file = cluster.state().snapshot(incarnation);
         kept = true;
+        cluster.state().announceSnapshot(incarnation, true);
     }
 
     @Override
     public void delete(String incarnation) throws IOException {
         Files.deleteIfExists(cluster.state().snapshot(incarnation));
+        cluster.state().announceSnapshot(incarnation, false);
     }
 
     @Override
@@ -151,10 +153,9 @@ public final class SnapshotSource implements DataSource, Closeable {
         }
     }
 
-    /// Deletes the files of a managed cluster's unfinished restore on this machine. They are as
-    /// large as the database.
+    /// Deletes the data directories of a managed cluster's unfinished restore on this machine. They
+    /// are as large as the database.
     public void removePartialFiles() throws IOException, InterruptedException {
-        Files.deleteIfExists(file);
         Restorer.cleanUp(tool(), cluster.spec(), cluster.record().restore().placements());
     }
 

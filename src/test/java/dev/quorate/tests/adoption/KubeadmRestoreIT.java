@@ -5,6 +5,8 @@ import static dev.quorate.tests.adoption.AdoptedCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
@@ -12,6 +14,7 @@ import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
 
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -316,6 +319,20 @@ class KubeadmRestoreIT {
         run(restoreTo(target)).expect(0);
 
         assertServes("before-loss", "none");
+    }
+
+    @Test
+    @Order(7)
+    void recognizesAFinishedRestoreWhileANodeIsDown() throws Exception {
+        nodes.getLast().kill();
+        var state = StateDirectory.open(QUORATE.home()).cluster("prod").orElseThrow();
+        var finished = state.record();
+        assertThat(finished.inPlace()).isPresent();
+
+        // As on a manager that was recovered from an escrow.
+        state.write(finished.in(ClusterRecord.State.RESTORING));
+
+        Awaitility.await().atMost(DEADLINE).until(() -> state.record().equals(finished));
     }
 
     private static String restoreTo(long revision) {

@@ -81,8 +81,9 @@ final class Manager {
                 () -> {
                     var now = journal();
                     int written = now.size() - before.size();
- // The first line may close an interrupted operation.
- return written >= lines || (written > 1 && count(now, "CLOSED") == count(now, "OPENED"));
+                    // The first line may close an interrupted operation.
+                    return written >= lines
+                            || (written > 1 && count(now, "CLOSED") == count(now, "OPENED"));
                 })) {
             running.kill();
             log("killed after %d journal lines".formatted(journal().size() - before.size()));
@@ -91,7 +92,9 @@ final class Manager {
     }
 
     private static long count(List<String> journal, String type) {
-        return journal.stream().filter(line -> line.contains("\"type\":\"%s\"".formatted(type))).count();
+        return journal.stream()
+                .filter(line -> line.contains("\"type\":\"%s\"".formatted(type)))
+                .count();
     }
 
     private List<String> journal() throws IOException {

@@ -256,6 +256,9 @@ class EscrowIT {
             assertThat(next.home().resolve("clusters/untrusted")).doesNotExist();
             run(next, "backup now -c b").expect(0);
             run(next, "backup verify --all -c b").expect(0);
+            var current = Files.readAllBytes(store.resolve("b/escrow.age"));
+            run(next, "cluster forget b --yes").expect(0);
+            assertThat(store.resolve("b/escrow.age")).hasBinaryContent(current);
 
             DurableFiles.deleteTree(next.home());
             Files.delete(etcd.keyFile());

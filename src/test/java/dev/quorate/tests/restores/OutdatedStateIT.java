@@ -150,6 +150,24 @@ class OutdatedStateIT {
                 .contains("local-1-old is no longer managed");
     }
 
+    @Test
+    void refusesToLeaveVotersOnHostsThatTheSpecLacks() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        run("backup now -c dev").expect(0);
+        saveState(cluster);
+        run("cluster scale 3 -c dev --yes").expect(0);
+        rollBackState(cluster);
+        var advice = "quorate cluster apply -c dev -f SPEC";
+
+        assertThat(cluster.status().path("next").asString())
+                .contains(advice)
+                .doesNotContain("member re");
+        run("cluster apply -c dev --yes").expectRefusal(6, advice);
+        run("restore run -c dev --latest --in-place --confirm dev")
+                .expectRefusal(6, "dev-2 (not in the spec)", advice);
+        assertThat(quorate.memberProcesses()).hasSize(3);
+    }
+
     private void saveState(ManagedCluster cluster) throws Exception {
         copy(cluster.directory(), directory.resolve("state"));
     }

@@ -18,6 +18,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
 import dev.quorate.backup.status.ArchiveEnd;
@@ -134,14 +135,15 @@ public final class SnapshotBackup {
                                 .formatted(object.object(), object.reason())));
         if (!cluster.spec().backup().escrow().isEmpty()) {
             lock.check();
-            repository
-                    .escrow()
-                    .update(
-                            cluster.state(),
-                            cluster.spec(),
-                            store.equals(cluster.backupStore()),
-                            clock.instant())
-                    .ifPresent(problem -> warnings.add("the escrow is outdated: " + problem));
+            var configured = store.equals(cluster.backupStore());
+            var problem =
+                    repository
+                            .escrow()
+                            .update(cluster.state(), cluster.spec(), configured, clock.instant());
+            problem.ifPresent(cause -> warnings.add("the escrow is outdated: " + cause));
+            if (problem.isPresent() && configured) {
+                Escrow.recordFailure(cluster.state(), problem.get());
+            }
         }
         var file = scratch.newFile();
         try {

@@ -140,6 +140,9 @@ public final class Escrow {
         var last = LastUpload.read(state);
         var stored = storedDigest();
         if (last.content().equals(content) && stored.equals(Optional.of(last.encrypted()))) {
+            if (configured && failure(state).isPresent()) {
+                state.store().delete(state.key(FAILURE));
+            }
             return Optional.empty();
         }
         var pki = state.openPki();

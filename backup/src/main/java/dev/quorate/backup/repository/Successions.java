@@ -127,7 +127,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
                     replaced.get().undo()
                             + "\nto take the backups back, run cluster adopt again with --trust"
                             + " FINGERPRINT, which the other manager printed\n"
-                            + "quorate cluster forget %s  # leaves the backups to the other manager"
+                            + "quorate cluster forget %s  # if it was adopted: leaves the backups to the other manager"
                                     .formatted(layout.cluster()));
         }
     }

@@ -168,6 +168,7 @@ public record AdoptionService(AppContext app) {
                         .orElse(current.filter(_ -> !trust.isEmpty()))
                         .map(earlier -> Takeover.inherit(requested, earlier.backup()))
                         .orElse(clusters.withDefaultStore(requested));
+        takeover.ifPresent(found -> found.requireEncryption(spec));
         if (takeover.isEmpty()
                 || current.filter(own -> own.backup().store().equals(spec.backup().store()))
                         .isEmpty()) {
@@ -485,7 +486,8 @@ public record AdoptionService(AppContext app) {
                         record.incarnation(),
                         app.clusters().incarnation(record.name()),
                         app.clock().instant()),
-                record.createdAt(),
+                // The marks that the abandoned restore left on the nodes no longer count.
+                app.clock().instant(),
                 State.DESTROYED,
                 "",
                 true);

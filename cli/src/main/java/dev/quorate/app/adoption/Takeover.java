@@ -21,8 +21,12 @@ import java.util.Optional;
 /// @param earlier the key that the operator trusts, with its predecessors
 /// @param lineage the newest lineage, which continues if etcd still has the same history
 /// @param spec the spec as of the last backup
+/// @param encrypted whether the newest trusted backup is encrypted
 record Takeover(
-        VerifyingKey earlier, Optional<LineageManifest> lineage, Optional<ClusterSpec> spec) {
+        VerifyingKey earlier,
+        Optional<LineageManifest> lineage,
+        Optional<ClusterSpec> spec,
+        boolean encrypted) {
     /// @throws OperatorException if nothing in the repository has one of these fingerprints
     static VerifyingKey trusted(BackupRepository repository, List<String> fingerprints)
             throws IOException {
@@ -72,7 +76,23 @@ record Takeover(
                 earlier,
                 repository.lineages(earlier).manifests().stream()
                         .max(Comparator.comparing(LineageManifest::openedAt)),
-                spec);
+                spec,
+                repository
+                        .catalog()
+                        .latest(earlier)
+                        .filter(backup -> backup.manifest().encryption().isPresent())
+                        .isPresent());
+    }
+
+    /// Refuses to stop encrypting because `cluster.json` was deleted or damaged in the store.
+    void requireEncryption(ClusterSpec next) {
+        if (encrypted && spec.isEmpty() && next.backup().recipients().isEmpty()) {
+            throw refused(
+                    ErrorCode.STORE_DOCUMENT_DAMAGED,
+                    "the backups are encrypted, but their settings in cluster.json are missing or"
+                            + " not trusted",
+                    "run the same command with --recipient AGE_KEY");
+        }
     }
 
     private static OperatorException refused(ErrorCode code, String problem, String remedy) {

@@ -25,6 +25,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.restore.kubeadm.ControlPlaneReport;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -200,10 +201,17 @@ public record AutomationService(
         }
     }
 
-    /// Uploads the escrow if it is outdated. A failure is logged; the status reports it too.
+    /// Updates the record and the escrow if they are outdated. A failure is logged; the status
+    /// reports it too.
     public void updateEscrow(StoredClusterState state) throws InterruptedException {
         try {
             if (stateAvailable() && !watch(state).stopping()) {
+                // The reconciler does this for a managed cluster.
+                if (state.record().external() && state.record().state() == State.RESTORING) {
+                    try (var cluster = open(state)) {
+                        ControlPlaneReport.catchUp(cluster, directory.root());
+                    }
+                }
                 new EscrowService(directory, clock)
                         .retry(state)
                         .ifPresent(problem ->

@@ -99,7 +99,11 @@ public record EscrowService(StateDirectory directory, InstantSource clock) {
     /// Returns whether an upload is due. Other commands report a cluster that is unreadable.
     private boolean outdated(StoredClusterState state) {
         try {
-            return state.record().state() != ClusterRecord.State.BOOTSTRAPPING
+            // A manager that gives a cluster up must not replace the escrow of one that continues
+            // it.
+            var lifecycle = state.record().state();
+            return (lifecycle == ClusterRecord.State.ACTIVE
+                            || lifecycle == ClusterRecord.State.RESTORING)
                     && Escrow.outdated(state, directory.spec(state))
                     && state.writable();
         } catch (IOException | UncheckedIOException | OperatorException unreadable) {

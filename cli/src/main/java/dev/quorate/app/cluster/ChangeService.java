@@ -26,6 +26,7 @@ import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotSource;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -248,6 +249,9 @@ public record ChangeService(AppContext app) {
         }
         if (destroying && cluster.record().state() == State.BOOTSTRAPPING) {
             Restorer.removePartialFiles(cluster, binaries);
+        }
+        if (destroying) {
+            Files.deleteIfExists(cluster.state().snapshot(cluster.record().incarnation()));
         }
         if (destroying && cluster.record().state() == State.RESTORING) {
             new SnapshotSource(cluster, binaries).removePartialFiles();

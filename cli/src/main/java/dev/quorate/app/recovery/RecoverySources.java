@@ -118,7 +118,13 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                 store.isPresent()
                         ? store.get()
                         : ClusterStore.address(cluster.app().stateDirectory(), cluster.handle());
-        sources.add(attempt(RecoverySource.BACKUP, address.toString(), () -> backups(store)));
+        var members =
+                sources.stream()
+                        .flatMap(source -> source.point().stream())
+                        .map(Point::lineage)
+                        .findFirst();
+        sources.add(
+                attempt(RecoverySource.BACKUP, address.toString(), () -> backups(store, members)));
         var selected = SourceChoice.select(sources, from);
         if (selected.isEmpty()) {
             throw noSource(sources, from);
@@ -219,7 +225,12 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
         }
     }
 
-    private RecoverySource backups(Optional<StoreAddress> store) throws IOException {
+    /// An external cluster keeps its incarnation when its owner rebuilds it, so one incarnation can
+    /// have the lineages of several clusters.
+    ///
+    /// @param members the lineage of the members' data, if any was readable
+    private RecoverySource backups(Optional<StoreAddress> store, Optional<LineageId> members)
+            throws IOException {
         try (var scope = BackupScope.openForReading(cluster.app(), cluster.handle().name(), store);
                 var _ = cluster.progress().task("Reading the backup store")) {
             var key = scope.trustedKey().orElseThrow();
@@ -227,10 +238,19 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
             var catalog = scope.catalog();
             var lineages = scope.repository().lineages(key);
             var own =
-                    catalog.backups().stream()
-                            .map(backup -> backup.lineage())
-                            .filter(lineage -> lineage.isOf(state.incarnation()))
-                            .findFirst()
+                    members.or(() ->
+                                    catalog.backups().reversed().stream()
+                                            .filter(backup ->
+                                                    state.backup()
+                                                            .map(backup.id().toString()::equals)
+                                                            .orElse(false))
+                                            .map(backup -> backup.lineage())
+                                            .findFirst())
+                            .or(() ->
+                                    catalog.backups().reversed().stream()
+                                            .map(backup -> backup.lineage())
+                                            .filter(lineage -> lineage.isOf(state.incarnation()))
+                                            .findFirst())
                             .map(lineages::current);
             var end =
                     RecoveryWindow.of(catalog, scope.log().catalog(), key).newest().stream()

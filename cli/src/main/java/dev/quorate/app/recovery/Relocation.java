@@ -42,6 +42,7 @@ record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressL
                                     .filter(host ->
                                             host.identity().filter(DataOwner::ours).isPresent())
                                     .count();
+            members = Math.min(Math.max(members, before.voters().size()), stored.hosts().size());
             return stored.withMembers(Math.max(stored.members(), members - (members + 1) % 2));
         }
         cluster.requireManaged();

@@ -34,6 +34,7 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.SnapshotHistorySearch;
+import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.StagedInputs;
@@ -171,7 +172,9 @@ public final class RestoreSources implements SnapshotHistorySearch {
     Resolution resolve(RestoreTarget target, Optional<ObjectDecoder> decoder)
             throws IOException, InterruptedException {
         var resolution = resolver().resolve(target);
-        if (target instanceof RestoreTarget.Latest && replaced.isPresent()) {
+        if (target instanceof RestoreTarget.Latest
+                && replaced.isPresent()
+                && catalog.newest().isPresent()) {
             var last = catalog.newest().orElseThrow();
             return new Resolution.Unreachable(
                     Failure.WRONG_KEY,

@@ -31,9 +31,10 @@ final class EscrowCondition {
                             ? Optional.<String>empty()
                             : Escrow.failure(state);
             // The daemon uploads the escrow within seconds, and an operation does when it ends.
-            if ((failure.isEmpty() && daemon)
-                    || !Escrow.outdated(state, spec)
-                    || (failure.isEmpty() && state.locks().holder(Role.OPERATION).isPresent())) {
+            if (failure.isEmpty()
+                    && (daemon
+                            || !Escrow.outdated(state, spec)
+                            || state.locks().holder(Role.OPERATION).isPresent())) {
                 return Optional.empty();
             }
             return Optional.of(

@@ -37,8 +37,11 @@ public final class OutdatedSpec {
                                         .formatted(
                                                 Text.count(spec.members(), "member"),
                                                 voters.size()),
-                                "quorate cluster scale %d -c %s  # updates the spec and keeps all members"
-                                        .formatted(voters.size() | 1, spec.name()))
+                                "quorate cluster scale %d -c %s  # keeps all members%s"
+                                        .formatted(
+                                                voters.size() | 1,
+                                                spec.name(),
+                                                voters.size() % 2 == 0 ? " and adds one" : ""))
                         : new Refuse(
                                 ErrorCode.TOO_MANY_VOTERS,
                                 "the stored spec may be outdated: it has no host for "

@@ -439,9 +439,17 @@ public record ClusterContext(
         return new Decision.Refuse(
                 ErrorCode.UNFINISHED,
                 "the in-place restore of cluster \"%s\" has not finished".formatted(record.name()),
-                "quorate %s  # resume it%s"
+                "quorate %s  # resume it%s%s"
                         .formatted(
                                 last.command(),
+                                !record.external()
+                                                && last.command()
+                                                        .matches(
+                                                                ".* (-f|--file|--from-file|--identity)["
+                                                                    + " =].*")
+                                        ? "\nquorate dr recover-quorum -c %s  # if the files in that command are gone"
+                                                .formatted(record.name())
+                                        : "",
                                 undoes
                                         ? ""
                                         : "\nquorate %s  # or return to the state before it"

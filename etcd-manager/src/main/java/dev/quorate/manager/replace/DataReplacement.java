@@ -88,7 +88,10 @@ public record DataReplacement(
         var record = state.record();
         return Optional.of(
                         ReplacementPlanner.current(
-                                record, report, backedUp, state.hasSnapshot(record.incarnation())))
+                                record,
+                                report,
+                                backedUp,
+                                state.awaitsVerification(record.incarnation())))
                 .filter(next -> !next.equals(record));
     }
 
@@ -220,11 +223,14 @@ public record DataReplacement(
                 "cannot resume the restore: its members were started and may have served clients,"
                         + " but most of them are unreachable or have lost their data",
                 "The remaining members and the data from before the restore were not changed.",
-                (record.external()
-                                ? "quorate restore undo -c %s  # returns to the state before the"
-                                        + " restore"
-                                : "quorate dr recover-quorum -c %s  # recovers from the remaining"
-                                        + " members")
+                (!record.external()
+                                ? "quorate dr recover-quorum -c %s  # recovers from the remaining"
+                                        + " members"
+                                : record.inPlace().orElseThrow().request().equals(Request.UNDO)
+                                        ? "quorate restore run -c %s --latest --in-place  #"
+                                                + " restores the newest backup"
+                                        : "quorate restore undo -c %s  # returns to the state"
+                                                + " before the restore")
                         .formatted(record.name()));
     }
 

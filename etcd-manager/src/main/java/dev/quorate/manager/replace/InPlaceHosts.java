@@ -29,8 +29,23 @@ public record InPlaceHosts(ClusterSpec spec, ClusterView view) {
                 .toList();
     }
 
+    /// Returns the names of those hosts, and of the members whose hosts the spec lacks.
     public List<String> unfencedNames() {
-        return unfenced().stream().map(HostView::name).toList();
+        return Stream.concat(unfenced().stream().map(HostView::name), withoutHost().stream())
+                .toList();
+    }
+
+    /// An outdated spec lacks hosts. A member that has moved with its disk is on a known host.
+    private List<String> withoutHost() {
+        var known =
+                view.hosts().stream()
+                        .flatMap(host -> host.identity().flatMap(DataOwner::id).stream())
+                        .toList();
+        return view.voters().stream()
+                .filter(voter -> voter.host().isEmpty() && !voter.member().name().isEmpty())
+                .filter(voter -> !known.contains(voter.member().id()))
+                .map(voter -> voter.member().label())
+                .toList();
     }
 
     /// Refuses members that would keep serving the old data.
@@ -49,19 +64,32 @@ public record InPlaceHosts(ClusterSpec spec, ClusterView view) {
                     "quorate host check -c %s  # then restore access, or stop etcd there or power off the host"
                             .formatted(spec.name()));
         }
-        if (!skipUnreachable && !unfenced().isEmpty()) {
-            throw refused(
-                    ErrorCode.HOST_UNREACHABLE,
-                    "cannot stop the members on these hosts, which could keep serving the old data:"
-                            + " "
-                            + unfenced().stream()
-                                    .map(host ->
-                                            "%s (%s)"
-                                                    .formatted(host.name(), host.inspectionError()))
-                                    .collect(Collectors.joining(", ")),
-                    "quorate host check -c %s\ncheck that these hosts are off or cut off from clients, and only then run:\nquorate %s --override unreachable-hosts --reason REASON%s"
-                            .formatted(spec.name(), command, elsewhere(command)));
+        if (skipUnreachable || unfencedNames().isEmpty()) {
+            return;
         }
+        var causes =
+                Stream.concat(
+                        unfenced().stream()
+                                .map(host ->
+                                        "%s (%s)".formatted(host.name(), host.inspectionError())),
+                        withoutHost().stream()
+                                .map(member ->
+                                        "the host of %s (not in the spec)".formatted(member)));
+        throw refused(
+                ErrorCode.HOST_UNREACHABLE,
+                "cannot stop the members on these hosts, which could keep serving the old data: "
+                        + causes.collect(Collectors.joining(", ")),
+                (withoutHost().isEmpty()
+                                ? "quorate host check -c %1$s"
+                                : "quorate cluster apply -c %1$s -f SPEC  # with the hosts of all"
+                                        + " members")
+                        .concat(
+                                "\n"
+                                    + "check that these hosts are off or cut off from clients, and"
+                                    + " only then run:\n"
+                                    + "quorate %2$s --override unreachable-hosts --reason"
+                                    + " REASON%3$s")
+                        .formatted(spec.name(), command, elsewhere(command)));
     }
 
     private String elsewhere(String command) {
@@ -79,10 +107,12 @@ public record InPlaceHosts(ClusterSpec spec, ClusterView view) {
     /// Describes the consequences of these placements.
     public List<String> notes(List<Placement> members) {
         var notes = new ArrayList<String>();
-        if (!unfenced().isEmpty()) {
-            var managed = unfenced().stream().noneMatch(host -> host.spec().draining());
+        if (!unfencedNames().isEmpty()) {
+            var managed =
+                    withoutHost().isEmpty()
+                            && unfenced().stream().noneMatch(host -> host.spec().draining());
             notes.add(
-                    "The members on %s cannot be stopped now. If they return, they can serve old data until %s."
+                    "These hosts or members cannot be stopped now: %s. If they return, they can serve old data until %s."
                             .formatted(
                                     String.join(", ", unfencedNames()),
                                     managed
@@ -95,7 +125,9 @@ public record InPlaceHosts(ClusterSpec spec, ClusterView view) {
                             .formatted(
                                     Text.count(members.size(), "host is", "hosts are"),
                                     members.size(),
-                                    Text.count(spec.members(), "member"), spec.members() | 1, spec.name()));
+                                    Text.count(spec.members(), "member"),
+                                    spec.members() | 1,
+                                    spec.name()));
         }
         if (view.hosts().stream().anyMatch(host -> host.spec().draining())
                 || members.stream()

@@ -174,9 +174,9 @@ public final class ReplacementPlanner {
     /// `ACTIVE` if nothing remains of its replacement.
     ///
     /// @param backedUp incarnations that the backup store knows; may be incomplete
-    /// @param snapshot whether the snapshot of the record's incarnation exists
+    /// @param unverified whether a snapshot remains to be compared with the record's incarnation
     public static ClusterRecord current(
-            ClusterRecord record, TargetReport report, Set<String> backedUp, boolean snapshot) {
+            ClusterRecord record, TargetReport report, Set<String> backedUp, boolean unverified) {
         if (record.state() != State.ACTIVE && record.state() != State.RESTORING) {
             return record;
         }
@@ -198,7 +198,7 @@ public final class ReplacementPlanner {
         }
         var done =
                 started(newest, report)
-                        ? next(next.restore(), report, known && snapshot) == Phase.DONE
+                        ? next(next.restore(), report, known && unverified) == Phase.DONE
                         : served.contains(newest);
         return done ? next.in(State.ACTIVE) : next;
     }

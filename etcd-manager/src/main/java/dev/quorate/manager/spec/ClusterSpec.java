@@ -262,12 +262,12 @@ public record ClusterSpec(
                 external);
     }
 
-    /// Returns a copy that encrypts backups for these recipients; an empty list disables
-    /// encryption.
     public ClusterSpec withBackup(BackupSettings wanted) {
         return with(members, hosts, wanted);
     }
 
+    /// Returns a copy that encrypts backups for these recipients; an empty list disables
+    /// encryption.
     public ClusterSpec withRecipients(List<String> wanted) {
         var updated =
                 new BackupSettings(

@@ -23,6 +23,11 @@ public interface ClusterState {
         return false;
     }
 
+    /// Returns whether any machine that shares this state has that snapshot.
+    default boolean awaitsVerification(String incarnation) throws IOException {
+        return hasSnapshot(incarnation);
+    }
+
     Journal journal() throws IOException;
 
     LockManager locks() throws IOException;

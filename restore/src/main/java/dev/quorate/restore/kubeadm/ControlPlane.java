@@ -68,17 +68,23 @@ public record ControlPlane(List<Node> nodes) {
         }
         var nodes = new ArrayList<Node>();
         for (var host : external.hosts()) {
-            var shell = new KubeadmNode(host, stateRoot, cluster.name());
-            var etcd = check(host, shell.manifests());
-            if (!hasAny(shell.read(etcd.caFile()), external.caFile())) {
-                throw incomplete(
-                        cluster,
-                        "node %s belongs to another cluster: its etcd CA %s is not the CA in the spec"
-                                .formatted(host.name(), etcd.caFile()));
-            }
-            nodes.add(new Node(shell, etcd));
+            nodes.add(read(cluster, stateRoot, host));
         }
         return new ControlPlane(List.copyOf(nodes));
+    }
+
+    /// Reads one node.
+    static Node read(Cluster cluster, Path stateRoot, HostSpec host)
+            throws IOException, InterruptedException {
+        var shell = new KubeadmNode(host, stateRoot, cluster.name());
+        var etcd = check(host, shell.manifests());
+        if (!hasAny(shell.read(etcd.caFile()), cluster.spec().external().orElseThrow().caFile())) {
+            throw incomplete(
+                    cluster,
+                    "node %s belongs to another cluster: its etcd CA %s is not the CA in the spec"
+                            .formatted(host.name(), etcd.caFile()));
+        }
+        return new Node(shell, etcd);
     }
 
     /// The CA identifies a cluster. Its addresses, member names and etcd IDs do not, because two

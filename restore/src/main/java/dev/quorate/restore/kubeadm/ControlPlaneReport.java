@@ -34,17 +34,22 @@ public record ControlPlaneReport(Cluster cluster, ControlPlane plane) {
     public static void catchUp(Cluster cluster, Path stateRoot)
             throws IOException, InterruptedException {
         var record = cluster.record();
-        if (record.external()
-                && record.state() == State.RESTORING
-                && !cluster.state().hasSnapshot(record.incarnation())) {
+        if (!record.external()
+                || record.state() != State.RESTORING
+                || cluster.state().awaitsVerification(record.incarnation())) {
+            return;
+        }
+        var nodes = new ArrayList<ControlPlane.Node>();
+        for (var host : cluster.spec().accessibleHosts()) {
             try {
-                var nodes = new ControlPlaneReport(cluster, ControlPlane.read(cluster, stateRoot));
-                var _ =
-                        DataReplacement.catchUp(
-                                cluster.state(), nodes.read(), nodes::read, Set.of());
+                nodes.add(ControlPlane.read(cluster, stateRoot, host));
             } catch (OperatorException _) {
                 // The command that resumes the restore reports the cause.
             }
+        }
+        var report = new ControlPlaneReport(cluster, new ControlPlane(nodes));
+        if (cluster.state().writable()) {
+            var _ = DataReplacement.catchUp(cluster.state(), report.read(), report::read, Set.of());
         }
     }
 

@@ -51,6 +51,7 @@ public final class StoredClusterState implements ClusterState {
     private static final Logger LOG = LoggerFactory.getLogger(StoredClusterState.class);
     private static final String SPEC = "cluster.yaml";
     private static final String PKI = "pki";
+    private static final String SNAPSHOT = "records/snapshot-of-";
     private static final String PASSWORD = "password";
     public static final String COPIED_CA = "etcd-ca.crt";
     static final List<String> CREDENTIALS =
@@ -285,6 +286,20 @@ public final class StoredClusterState implements ClusterState {
     @Override
     public boolean hasSnapshot(String incarnation) {
         return Files.exists(snapshot(incarnation));
+    }
+
+    /// Tells the machines that share this state whether this one has the snapshot of a restore.
+    public void announceSnapshot(String incarnation, boolean kept) throws IOException {
+        if (kept && store.shared()) {
+            store.write(key(SNAPSHOT + incarnation), new byte[0], StateStore.Durability.SYNC);
+        } else if (store.exists(key(SNAPSHOT + incarnation))) {
+            store.delete(key(SNAPSHOT + incarnation));
+        }
+    }
+
+    @Override
+    public boolean awaitsVerification(String incarnation) {
+        return hasSnapshot(incarnation) || exists(key(SNAPSHOT + incarnation));
     }
 
     @Override
