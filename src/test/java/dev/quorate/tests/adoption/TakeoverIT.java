@@ -298,6 +298,16 @@ class TakeoverIT {
         next.run(adopt("--trust", signer(old))).expectRefusal(6, "overwrite the escrow");
     }
 
+    @Tag("full")
+    @Test
+    void doesNotStopEncryptingIfClusterManifestIsMissing() throws Exception {
+        old.succeed(adopt("--recipient", RECIPIENT));
+        Files.delete(store.resolve("prod/cluster.json"));
+
+        next.run(adopt("--trust", signer(old))).expectRefusal(6, "--recipient AGE_KEY");
+        next.succeed(adopt("--trust", signer(old), "--recipient", RECIPIENT));
+    }
+
     private String[] adopt(String... more) {
         return AdoptedCluster.adopt(etcd.adoptFlags(), store, more);
     }

@@ -1,5 +1,7 @@
 package dev.quorate.tests.state;
 
+import org.junit.jupiter.api.Tag;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.AppContext;
@@ -328,6 +330,27 @@ class SharedStateCommandsIT {
             assertThat(Files.readString(trusted).lines())
                     .filteredOn(line -> line.contains("BEGIN"))
                     .hasSize(2);
+        } finally {
+            a.close();
+            b.close();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void tellsOtherMachinesThatARestoreAwaitsVerification() throws Exception {
+        var a = context("a", "unverified");
+        var b = context("b", "unverified");
+        try {
+            var own = a.stateDirectory().newCluster("prod");
+            var other = b.stateDirectory().clusterDirectory("prod");
+
+            own.announceSnapshot("prod-1", true);
+            assertThat(other.awaitsVerification("prod-1")).isTrue();
+            assertThat(other.hasSnapshot("prod-1")).isFalse();
+
+            other.announceSnapshot("prod-1", false);
+            assertThat(own.awaitsVerification("prod-1")).isFalse();
         } finally {
             a.close();
             b.close();

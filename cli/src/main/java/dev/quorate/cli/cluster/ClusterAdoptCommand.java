@@ -131,12 +131,11 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                             trust.fingerprints(),
                             true);
         } catch (OperatorException refused) {
-            var command =
-                    "\nquorate %s --trust FINGERPRINT  # continues them under a new signing key";
-            throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER
+            var takeover = "\nquorate %s --trust FINGERPRINT  # continues them under a new signing key".formatted(terminal().arguments());
+throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER
                             && trust.fingerprints().isEmpty()
                     ? refused.withRemedy(
-                            refused.remedy() + command.formatted(terminal().arguments()))
+                            refused.remedy() + takeover)
                     : refused;
         }
     }
