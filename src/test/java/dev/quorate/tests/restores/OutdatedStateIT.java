@@ -77,7 +77,7 @@ class OutdatedStateIT {
         assertThat(status.path("health").asString()).isEqualTo("HEALTHY");
         assertThat(status.path("lineage")).isEqualTo(lineage);
         assertThat(run("restore undo -c dev --confirm dev").expect(0).err())
-                .contains("Discards   every revision written since the last restore");
+                .contains("Discards   every write since the last restore");
         assertThat(get(cluster)).isEqualTo("second");
 
         // Now only the store knows of the three replacements.

@@ -9,16 +9,12 @@ import java.util.Optional;
 
 /// The acknowledged writes that a replacement removes from the cluster.
 ///
-/// @param revisions their number when the plan was made; empty if it is unknown
+/// @param revisions their number when the plan was made; empty if they were not counted
 public record Discards(Optional<Long> revisions, String description) {
     static Discards unknown(Request request, long revision) {
-        return new Discards(Optional.empty(), "every revision " + since(request, revision));
-    }
-
-    private static String since(Request request, long revision) {
-        return request.kind() == Request.Kind.UNDO
-                ? "written since the last restore"
-                : "after revision " + revision;
+        return new Discards(
+                Optional.empty(),
+                request.kind() == Request.Kind.UNDO ? "every write since the last restore" : "every write after revision " + revision);
     }
 
     /// Returns empty for a quorum recovery that has every known revision.
@@ -33,8 +29,8 @@ public record Discards(Optional<Long> revisions, String description) {
         }
         var undo = request.kind() == Request.Kind.UNDO;
         long count = current - (undo ? record.inPlace().orElseThrow().served() : revision);
-        // The revisions that a restore has skipped are no writes.
-        if (count < 0 || count >= RevisionBump.REVISIONS) {
+        // The plan of a restore has its own count. The revisions that a restore skipped are no writes.
+        if (request.kind() == Request.Kind.RESTORE || count < 0 || count >= RevisionBump.REVISIONS) {
             return Optional.of(unknown(request, revision));
         }
         return Optional.of(
@@ -43,7 +39,7 @@ public record Discards(Optional<Long> revisions, String description) {
                         "%s %s, and any %s"
                                 .formatted(
                                         Text.count(count, "revision"),
-                                        since(request, revision),
+                                        undo ? "written since the last restore" : "after revision " + revision,
                                         writable
                                                 ? "that follow until the members stop"
                                                 : "later ones that Quorate has not seen")));

@@ -1,5 +1,7 @@
 package dev.quorate.app.status;
 
+import dev.quorate.restore.rebuild.RevisionBump;
+
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.app.systemd.ServiceStatus;
@@ -114,6 +116,13 @@ public final class Conditions {
         }
         rollout(state, spec, view).ifPresent(conditions::add);
         conditions.addAll(recovery.conditions());
+        // Only a restore raises the revision this far.
+        if (state.record().inPlace().isPresent()
+                && recovery.newest().filter(last -> view.revision() - last.revision() >= RevisionBump.REVISIONS).isPresent()) {
+            conditions.add(
+                    Condition.of(Type.NEW_LINEAGE, "backup", "the restored data has no backup; all backups are from before the restore")
+                            .withRemedy("quorate backup now -c " + spec.name()));
+        }
         EscrowCondition.of(state, spec, recovery.daemonRunning()).ifPresent(conditions::add);
         certificates.stream()
                 .min(Comparator.comparing(Usable::notAfter))

@@ -84,7 +84,7 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                     return ExitCode.DONE;
                 }
             }
-            return flow.execute(service, service.planRecovery(Optional.ofNullable(from)), terminal);
+            return flow.execute(service, service.planRecovery(Optional.ofNullable(from)), true, terminal);
         }
     }
 }

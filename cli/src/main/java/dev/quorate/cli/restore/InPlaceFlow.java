@@ -77,7 +77,9 @@ final class InPlaceFlow {
     }
 
     /// Shows a plan and, unless this is a dry run, confirms and applies it.
-    int execute(InPlaceService service, InPlacePlan plan, Terminal terminal)
+    ///
+    /// @param recovery whether the cluster had lost quorum, so that an undo is no way back
+    int execute(InPlaceService service, InPlacePlan plan, boolean recovery, Terminal terminal)
             throws IOException, InterruptedException {
         if (!change.dryRun || !output.format.document()) {
             lines(plan).forEach(terminal::note);
@@ -106,7 +108,7 @@ final class InPlaceFlow {
                                         + " data is quarantined, not deleted.")
                         .formatted(plan.cluster()));
         var result = service.apply(plan);
-        terminal.print(result, output.format, _ -> print(result, terminal));
+        terminal.print(result, output.format, _ -> print(result, recovery, terminal));
         return ExitCode.DONE;
     }
 
@@ -162,7 +164,7 @@ final class InPlaceFlow {
         return lines;
     }
 
-    private static void print(InPlaceResult result, Terminal terminal) {
+    private static void print(InPlaceResult result, boolean recovery, Terminal terminal) {
         terminal.data(
                 "Restored revision %d into cluster \"%s\" (%s)%s"
                         .formatted(
@@ -192,8 +194,7 @@ final class InPlaceFlow {
                                 : "warning: the members match each other, but cannot be compared"
                                         + " with the source: the cluster was compacted after the"
                                         + " restore");
-        terminal.next(
-                "quorate cluster status -c %1$s\nquorate restore undo -c %1$s  # to return to the state before this command"
-                        .formatted(result.cluster()));
+        var undo = "\nquorate restore undo -c %s  # to return to the state before this command".formatted(result.cluster());
+        terminal.next("quorate cluster status -c " + result.cluster() + (recovery ? "" : undo));
     }
 }

@@ -95,7 +95,7 @@ public final class RestoreRunCommand extends BaseCommand {
                                 caller(),
                                 terminal,
                                 spec.commandLine())) {
-            return flow.execute(service, service.planRestore(target), terminal);
+            return flow.execute(service, service.planRestore(target), false, terminal);
         }
     }
 

@@ -37,7 +37,7 @@ public final class RestoreUndoCommand extends BaseCommand {
                                 caller(),
                                 terminal,
                                 spec.commandLine())) {
-            return flow.execute(service, service.planUndo(), terminal);
+            return flow.execute(service, service.planUndo(), false, terminal);
         }
     }
 }

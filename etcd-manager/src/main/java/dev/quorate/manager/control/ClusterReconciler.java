@@ -168,7 +168,8 @@ public final class ClusterReconciler implements ClusterMonitor {
         readJournal();
         var spec = cluster.spec();
         var view = observe(spec, Observer.Purpose.MONITOR);
-        if (ManagedTarget.catchUp(cluster, spec, view)) {
+        // The signal that stops the daemon may have ended its SSH connections too.
+ if (watch.stopping() || ManagedTarget.catchUp(cluster, spec, view)) {
             return Duration.ZERO;
         }
         readJournal();
