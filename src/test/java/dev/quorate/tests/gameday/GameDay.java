@@ -37,7 +37,7 @@ final class GameDay implements AutoCloseable {
 
     private static final String NEWER = "3.7.3";
 
- private final Scenario scenario;
+    private final Scenario scenario;
     private final Site site;
     private final Manager manager;
     private final ManagedCluster cluster;
@@ -52,9 +52,9 @@ final class GameDay implements AutoCloseable {
     private int voters = 3;
 
     /// The recovery must not undo a finished upgrade.
- private boolean upgraded;
+    private boolean upgraded;
 
- /// How many more of the operator's commands find the store down.
+    /// How many more of the operator's commands find the store down.
     private int storeDownFor;
 
     /// Creates the cluster, and takes its first backup.
@@ -176,7 +176,10 @@ final class GameDay implements AutoCloseable {
                 voters = forKill ? 3 : size;
                 yield "cluster scale %d -c prod --wait".formatted(size);
             }
-            case UPGRADE -> { upgraded = !forKill; yield "cluster upgrade %s -c prod --wait".formatted(NEWER); }
+            case UPGRADE -> {
+                upgraded = !forKill;
+                yield "cluster upgrade %s -c prod --wait".formatted(NEWER);
+            }
             case ROTATE_CA -> {
                 var start = "certs rotate-ca start -c prod --wait";
                 if (forKill && random.nextBoolean()) {
@@ -336,8 +339,12 @@ final class GameDay implements AutoCloseable {
         }
         application.verify();
         var status = cluster.status();
- if (upgraded) { assertThat(ManagedCluster.each(status, "version")).as("versions after the recovery").containsOnly(NEWER); }
- int now = status.path("quorum").path("voters").asInt();
+        if (upgraded) {
+            assertThat(ManagedCluster.each(status, "version"))
+                    .as("versions after the recovery")
+                    .containsOnly(NEWER);
+        }
+        int now = status.path("quorum").path("voters").asInt();
         assertThat(now).as("voters after the recovery").isGreaterThanOrEqualTo(voters);
         voters = now;
     }

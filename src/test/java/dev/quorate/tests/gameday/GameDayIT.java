@@ -27,16 +27,17 @@ class GameDayIT {
         MemberProcess.killAll(root);
     }
 
+    /// A killed restore with an earlier state, and the loss of the manager and all members.
     static LongStream defaultSeeds() {
-        return seeds("1,2");
+        return seeds("7,9");
     }
 
     static LongStream moreSeeds() {
-        return seeds("3-10");
+        return seeds("2,5,8,10,12,16,24,26,1539");
     }
 
     static LongStream serverSeeds() {
-        return seeds("1,2");
+        return seeds("7,20");
     }
 
     private static LongStream seeds(String fixed) {
@@ -69,6 +70,8 @@ class GameDayIT {
 
     @SuppressWarnings("SystemOut")
     private void play(long seed, Site site) {
+        // The members would otherwise outlive a test run that is interrupted.
+        Runtime.getRuntime().addShutdownHook(new Thread(this::killMembers));
         var scenario = Scenario.of(seed);
         var manager = new Manager(quorate);
         try (var day = new GameDay(scenario, site, quorate, manager, root)) {

@@ -12,8 +12,7 @@ final class LossAudit {
     private static final Pattern TARGET = Pattern.compile("(?m)^Target +revision (\\d+)");
 
     private static final Pattern LOSS =
-            Pattern.compile(
-                    "(?m)^Discards |^Data loss +(?!none)\\S|^Note +Writes .* are lost");
+            Pattern.compile("(?m)^Discards |^Data loss +(?!none)\\S|^Note +Writes .* are lost");
 
     /// Half of the amount by which a restore raises the revision.
     private static final long HALF_BUMP = 500_000_000;

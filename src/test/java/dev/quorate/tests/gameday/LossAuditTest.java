@@ -23,8 +23,7 @@ class LossAuditTest {
 
     @Test
     void planWithoutAStatementOfLossCoversNothing() {
-        audit.confirmed(
-                "Target     revision 5\nData loss  none recorded\n", 7);
+        audit.confirmed("Target     revision 5\nData loss  none recorded\n", 7);
 
         assertThat(audit.unannounced(Map.of("b", 7L), Map.of())).containsExactly(7L);
     }

@@ -11,6 +11,7 @@ import dev.quorate.tests.fixture.RunningCommand;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ final class Manager {
         // Progress bars redraw their line.
         var err = run.err().replaceAll("(?m)^.*\\r|\\e\\[[0-9;]*[A-Za-z]", "");
         log(
-                "$ quorate %s: exit %d\n%s"
+                "$ %s: exit %d\n%s"
                         .formatted(
                                 run.command(),
                                 run.exitCode(),
@@ -52,8 +53,11 @@ final class Manager {
         return new CommandRun(run.command(), run.exitCode(), run.out(), err);
     }
 
-    /// Runs a command on a terminal and confirms its prompts.
+    /// Runs `mv`, or a command of Quorate on a terminal, whose prompts it confirms.
     CommandRun run(List<String> command) {
+        if (command.getFirst().equals("mv")) {
+            return logged(shell(command));
+        }
         return logged(
                 new InProcessCli(quorate.home())
                         .confirming("prod", command.toArray(String[]::new)));
@@ -61,7 +65,19 @@ final class Manager {
 
     /// Returns whether a command asks for confirmation.
     static boolean prompts(List<String> command) {
-        return has(command, "--yes");
+        return !command.getFirst().equals("mv") && has(command, "--yes");
+    }
+
+    private static CommandRun shell(List<String> command) {
+        try {
+            var process = new ProcessBuilder(command).redirectErrorStream(true).start();
+            var printed =
+                    new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return new CommandRun(
+                    String.join(" ", command), process.onExit().join().exitValue(), printed, "");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static boolean has(List<String> command, String option) {
@@ -81,8 +97,9 @@ final class Manager {
                 () -> {
                     var now = journal();
                     int written = now.size() - before.size();
- // The first line may close an interrupted operation.
- return written >= lines || (written > 1 && count(now, "CLOSED") == count(now, "OPENED"));
+                    // The first line may close an interrupted operation.
+                    return written >= lines
+                            || (written > 1 && count(now, "CLOSED") == count(now, "OPENED"));
                 })) {
             running.kill();
             log("killed after %d journal lines".formatted(journal().size() - before.size()));
@@ -91,7 +108,9 @@ final class Manager {
     }
 
     private static long count(List<String> journal, String type) {
-        return journal.stream().filter(line -> line.contains("\"type\":\"%s\"".formatted(type))).count();
+        return journal.stream()
+                .filter(line -> line.contains("\"type\":\"%s\"".formatted(type)))
+                .count();
     }
 
     private List<String> journal() throws IOException {
@@ -115,7 +134,7 @@ final class Manager {
     }
 
     /// Copies the state, as a backup of the machine does, without regard to running commands.
-    void copyState(Path copy) throws IOException, InterruptedException {
+    void copyState(Path copy) throws IOException {
         Directories.delete(copy);
         copy(quorate.home(), copy);
     }
@@ -130,13 +149,13 @@ final class Manager {
         Directories.delete(quorate.home());
     }
 
-    void rollBackState(Path copy) throws IOException, InterruptedException {
+    void rollBackState(Path copy) throws IOException {
         loseState();
         copy(copy, quorate.home());
     }
 
     /// Ignores the exit code, because the daemon's temporary files may vanish during the copy.
-    private static void copy(Path from, Path to) throws IOException, InterruptedException {
-        var _ = new ProcessBuilder("cp", "-a", from.toString(), to.toString()).start().waitFor();
+    private static void copy(Path from, Path to) {
+        var _ = shell(List.of("cp", "-a", from.toString(), to.toString()));
     }
 }

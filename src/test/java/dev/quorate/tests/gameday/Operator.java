@@ -131,6 +131,8 @@ final class Operator {
         for (var line : advice.replaceFirst("^[nN]ext:", "").lines().map(String::strip).toList()) {
             if (line.startsWith("quorate cluster status")) {
                 offered.add(STATUS);
+            } else if (line.startsWith("mv ")) {
+                filled(line).ifPresent(offered::add);
             } else if (line.startsWith("quorate ") && !line.contains("  # or ")) {
                 filled(line.replaceFirst("^quorate ", "").replaceFirst("  #.*", ""))
                         .ifPresent(offered::add);

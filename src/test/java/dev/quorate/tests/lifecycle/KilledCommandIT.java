@@ -62,8 +62,10 @@ class KilledCommandIT {
                         () -> Files.exists(cluster.directory()) && cluster.journalLines() >= lines);
         first.kill();
         assertThat(reached).as("killed at line %d", lines).isTrue();
- assertThat(cluster.status().path("next").asString("")).as("the advice after line %d, which must not call the learner unknown", lines).doesNotContain("member promote");
- QUORATE.succeed(command);
+        assertThat(cluster.status().path("next").asString(""))
+                .as("the advice after line %d, which must not call the learner unknown", lines)
+                .doesNotContain("member promote");
+        QUORATE.succeed(command);
 
         expect(cluster, 3, lines);
         cluster.remove();

@@ -83,8 +83,8 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
             }
         }
         // An even number is the middle of an interrupted change, and `cluster scale` refuses it.
- int voters = status.quorum().voters();
- if (status.confirmed() && voters < spec.members() && voters % 2 == 1) {
+        int voters = status.quorum().voters();
+        if (status.confirmed() && voters < spec.members() && voters % 2 == 1) {
             warnings.add(
                     "the cluster has fewer voters than the spec; if that is intended, run: quorate cluster scale %d -c %s"
                             .formatted(voters, spec.name()));

@@ -73,7 +73,9 @@ public final class Conditions {
             throws IOException {
         var spec = recovery.spec();
         var conditions = new ArrayList<>(availability(spec, view, diagnosis));
-        var invalid = CertificateValidity.check(spec, certificates, view, recovery.now());
+        var invalid =
+                CertificateValidity.check(spec, certificates, view, recovery.now())
+                        .or(() -> EscrowCondition.otherAuthorities(state, spec, view));
         if (invalid.isPresent()) {
             // No other repair works until the certificate is valid.
             conditions.replaceAll(condition -> condition.withRemedy(""));

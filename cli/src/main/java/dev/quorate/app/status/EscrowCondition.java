@@ -1,20 +1,59 @@
 package dev.quorate.app.status;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.status.Condition.Type;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.repository.Escrow;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Optional;
 
 /// Reports a missing or outdated escrow, without contacting the backup store.
 final class EscrowCondition {
     private EscrowCondition() {}
+
+    /// Advises the escrow if the members' TLS fails although the certificates in the state are
+    /// valid. Only the escrow has CAs that are newer than the state.
+    static Optional<Refuse> otherAuthorities(
+            StoredClusterState state, ClusterSpec spec, ClusterView view) {
+        var rejected =
+                view.hosts().stream()
+                        .filter(host -> host.owned() && host.running())
+                        .anyMatch(host ->
+                                host.probe() instanceof NoResponse(var reason)
+                                        && reason.contains("TLS failed"));
+        if (!rejected
+                || !view.answers().isEmpty()
+                || spec.backup().escrow().isEmpty()
+                || state.store().shared()) {
+            return Optional.empty();
+        }
+        var directory = state.directory();
+        var quarantine = directory.resolveSibling("").resolveSibling(spec.name() + ".outdated");
+        return Optional.of(
+                new Refuse(
+                        ErrorCode.CLIENT_CERT_REJECTED,
+                        "TLS connections fail: the members may use other CAs than the state has",
+                        "check whether the state is a copy from before a CA rotation; if it is, stop the daemon and run:\nmv%s\n%s"
+                                .formatted(
+                                        ShellText.arguments(
+                                                List.of(
+                                                        "-T",
+                                                        directory.toString(),
+                                                        quarantine.toString())),
+                                        ClusterRegistry.RECOVER_MANAGER)));
+    }
 
     static Optional<Condition> of(StoredClusterState state, ClusterSpec spec, boolean daemon) {
         if (EscrowService.missing(spec)) {

@@ -149,13 +149,17 @@ public record StatusService(AppContext app) {
         var repairsNothing =
                 preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
         if (preview.end() instanceof Refuse refuse && refuse.code() == ErrorCode.STRAY_LEARNER) {
- // A repair has no use for the learner of an interrupted replacement.
- var open = cluster.state().journal().open().filter(each -> each.intent() instanceof Intent.Replace);
- if (open.isPresent()) {
- return new Diagnosis(stopped, Optional.of("quorate ops resume " + open.get().id()));
- }
- }
- var outdated = OutdatedSpec.of(cluster, view).filter(_ -> view.quorum().held());
+            // A repair has no use for the learner of an interrupted replacement.
+            var open =
+                    cluster.state()
+                            .journal()
+                            .open()
+                            .filter(each -> each.intent() instanceof Intent.Replace);
+            if (open.isPresent()) {
+                return new Diagnosis(stopped, Optional.of("quorate ops resume " + open.get().id()));
+            }
+        }
+        var outdated = OutdatedSpec.of(cluster, view).filter(_ -> view.quorum().held());
         return new Diagnosis(
                 stopped,
                 outdated.isPresent()

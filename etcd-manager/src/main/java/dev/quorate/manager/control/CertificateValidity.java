@@ -92,17 +92,24 @@ public final class CertificateValidity {
             }
         }
         for (var host : hosts) {
- // A local member reads its certificate from the state for every handshake, and a state that was restored from a copy lacks the newer members.
- var member = host.identity().orElseThrow().member();
- if (host.spec().local()
- && host.probe() instanceof NoResponse(var reason) && reason.contains("TLS failed")
- && certificates.stream().noneMatch(each -> each.kind() == Kind.SERVER && each.owner().equals(member))) {
- return Optional.of(new Refuse(ErrorCode.CERT_FILE_MISSING,
- "TLS connections fail: the state has no certificate for " + member,
- "quorate certs renew -c " + spec.name()));
- }
- }
- return Stream.concat( hosts.stream().map(HostView::probe),
+            // A local member reads its certificate from the state for every handshake, and a state
+            // that was restored from a copy lacks the newer members.
+            var member = host.identity().orElseThrow().member();
+            if (host.spec().local()
+                    && host.probe() instanceof NoResponse(var reason)
+                    && reason.contains("TLS failed")
+                    && certificates.stream()
+                            .noneMatch(each ->
+                                    each.kind() == Kind.SERVER && each.owner().equals(member))) {
+                return Optional.of(
+                        new Refuse(
+                                ErrorCode.CERT_FILE_MISSING,
+                                "TLS connections fail: the state has no certificate for " + member,
+                                "quorate certs renew -c " + spec.name()));
+            }
+        }
+        return Stream.concat(
+                        hosts.stream().map(HostView::probe),
                         view.endpoints().stream().map(EndpointView::probe))
                 .map(probe -> probe instanceof NoResponse(var reason) ? reason : "")
                 .filter(reason -> reason.contains(EtcdException.INVALID_CERTIFICATE))

@@ -95,7 +95,9 @@ public record InPlaceHosts(ClusterSpec spec, ClusterView view) {
                             .formatted(
                                     Text.count(members.size(), "host is", "hosts are"),
                                     members.size(),
-                                    Text.count(spec.members(), "member"), spec.members() | 1, spec.name()));
+                                    Text.count(spec.members(), "member"),
+                                    spec.members() | 1,
+                                    spec.name()));
         }
         if (view.hosts().stream().anyMatch(host -> host.spec().draining())
                 || members.stream()

@@ -79,7 +79,8 @@ final class DirectoryFailures {
                 ErrorCode.STORE_NOT_MOUNTED,
                 "the backup store %s is no longer the same directory: its disk may have been unmounted"
                         .formatted(root),
-                "findmnt -T %s  # check the mount, mount the disk, then run the command again".formatted(root),
+                "findmnt -T %s  # check the mount, mount the disk, then run the command again"
+                        .formatted(root),
                 null);
     }
 
