@@ -362,11 +362,22 @@ public final class Conditions {
     }
 
     private static String inspectCommand(String cluster, ClusterView view, MemberStatus member) {
-        return view.host(member.host())
-                        .filter(host -> !host.spec().local() && !host.reachable())
-                        .isPresent()
-                ? "quorate host check -c " + cluster
-                : "quorate member logs %s -c %s".formatted(member.label(), cluster);
+        var server =
+                view.host(member.host()).filter(host -> !host.spec().local() && !host.reachable());
+        if (server.isEmpty()) {
+            return "quorate member logs %s -c %s".formatted(member.label(), cluster);
+        }
+        var check = "quorate host check -c " + cluster;
+        // If no server is reachable, the cause is probably on this machine.
+        if (server.get().answered().isPresent()
+                || view.hosts().stream().noneMatch(HostView::reachable)) {
+            return check;
+        }
+        return view.quorum().held()
+                ? "%s\nquorate member replace %s -c %s  # if its host is lost"
+                        .formatted(check, member.label(), cluster)
+                : "%s\nquorate dr recover-quorum -c %s  # if the hosts are lost"
+                        .formatted(check, cluster);
     }
 
     private static String repairCommand(
