@@ -37,7 +37,7 @@ class GameDayIT {
     }
 
     static LongStream serverSeeds() {
-        return seeds("125,430");
+        return seeds("7,430");
     }
 
     private static LongStream seeds(String fixed) {
