@@ -131,11 +131,12 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                             trust.fingerprints(),
                             true);
         } catch (OperatorException refused) {
-            var takeover = "\nquorate %s --trust FINGERPRINT  # continues them under a new signing key".formatted(terminal().arguments());
-throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER
+            var takeover =
+                    "\nquorate %s --trust FINGERPRINT  # continues them under a new signing key"
+                            .formatted(terminal().arguments());
+            throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER
                             && trust.fingerprints().isEmpty()
-                    ? refused.withRemedy(
-                            refused.remedy() + takeover)
+                    ? refused.withRemedy(refused.remedy() + takeover)
                     : refused;
         }
     }
