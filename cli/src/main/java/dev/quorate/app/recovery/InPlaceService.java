@@ -108,9 +108,7 @@ public final class InPlaceService implements Closeable {
         return plan(
                 request,
                 source,
-                origin,
-                view,
-                new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty()));
+                origin, view, layout, new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty()));
     }
 
     /// Plans `restore undo`. The quarantined data of the old members has every write that they
@@ -163,7 +161,7 @@ public final class InPlaceService implements Closeable {
                         cluster.handle().name(),
                         point.lineage(),
                         selected.revision().orElseThrow());
-        return plan(request, source, origin.toString(), view, choice);
+        return plan(request, source, origin.toString(), view, layout, choice);
     }
 
     private boolean resumes(Request request, TargetReport report) throws IOException {
@@ -247,16 +245,15 @@ public final class InPlaceService implements Closeable {
     private InPlacePlan plan(
             Request request,
             RestoreService.Plan source,
-            String origin,
-            ClusterView view,
-            RecoverySources.Choice choice)
+            String origin, ClusterView view, DataTarget.Layout placed, RecoverySources.Choice choice)
             throws IOException, InterruptedException {
         var record = cluster.record();
         var restore = source.preview().plan();
-        var layout = cluster.layout(restore.options().version());
+        var version = restore.options().version();
+ var layout = version.equals(cluster.version()) ? placed : cluster.layout(version);
         var notes = new ArrayList<>(choice.notes(request, cluster.handle()));
         notes.addAll(layout.notes());
-        notes.addAll(cluster.specChanges(restore.options().version()));
+        notes.addAll(cluster.specChanges(version));
         if (cluster.restoring()) {
             notes.add(
                     "This replaces an unfinished restore. Its data is quarantined, and also backed"

@@ -1,5 +1,7 @@
 package dev.quorate.manager.control;
 
+import org.jspecify.annotations.Nullable;
+
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.apply.RestoredData;
@@ -63,6 +65,9 @@ public final class ManagedTarget implements DataTarget {
 
     private final Map<String, String> staged = new HashMap<>();
 
+    /// The view behind the last report. A member without quorum makes every observation wait.
+    private @Nullable ClusterView reported;
+
     /// The command that uses the target.
     ///
     /// @param command the command line after `quorate`
@@ -92,8 +97,12 @@ public final class ManagedTarget implements DataTarget {
                                 view.hosts().stream().map(ManagedTarget::copy).toList(),
                                 List.of(),
                                 Map.of()),
-                        () -> report(context, spec, Map.of()),
+                        () -> report(context, context.observe(spec, ProbeTimeout.NORMAL, Observer.Purpose.CHANGE), Map.of()),
                         Set.of());
+    }
+
+    private ClusterView lastView() throws IOException, InterruptedException {
+        return reported != null ? reported : observe();
     }
 
     private ClusterView observe() throws IOException, InterruptedException {
@@ -102,13 +111,12 @@ public final class ManagedTarget implements DataTarget {
 
     @Override
     public TargetReport report() throws IOException, InterruptedException {
-        return report(context, spec, Map.copyOf(staged));
+        reported = context.observe(spec, ProbeTimeout.NORMAL, Observer.Purpose.CHANGE);
+        return report(context, reported, Map.copyOf(staged));
     }
 
     private static TargetReport report(
-            ClusterContext context, ClusterSpec spec, Map<String, String> staged)
-            throws IOException, InterruptedException {
-        var view = context.observe(spec, PROBE_TIMEOUT, Observer.Purpose.CHANGE);
+            ClusterContext context, ClusterView view, Map<String, String> staged) throws IOException {
         var owner = context.owner();
         var quarantined = new ArrayList<Copy>();
         for (var host : view.hosts()) {
@@ -191,7 +199,7 @@ public final class ManagedTarget implements DataTarget {
                         : context.memberVersions().highest(spec);
         return Stream.concat(
                         Stream.of(recorded),
-                        observe().hosts().stream().flatMap(host -> host.version().stream()))
+                        lastView().hosts().stream().flatMap(host -> host.version().stream()))
                 .max(Comparator.naturalOrder())
                 .orElseThrow();
     }
@@ -265,7 +273,7 @@ public final class ManagedTarget implements DataTarget {
                         .map(at -> new Peer(at.member(), host(at).peerUrl()))
                         .toList();
         var hosts = context.hosts().fenced(lock);
-        for (var placement : report().unstaged(request)) {
+        for (var placement : report(context, lastView(), staged).unstaged(request)) {
             var host = host(placement);
             lock.check();
             hosts.discardStaged(host);
