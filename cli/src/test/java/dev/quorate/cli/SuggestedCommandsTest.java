@@ -88,7 +88,7 @@ class SuggestedCommandsTest {
         for (var module : List.of("certs", "etcd-manager", "backup", "restore", "cli")) {
             try (var files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (var file : files.filter(Files::isRegularFile).toList()) {
-                    if (!file.getParent().endsWith("demo")) {
+                    if (!file.resolveSibling("").endsWith("demo")) {
                         unsafe.addAll(unsafeIn(Files.readString(file)));
                     }
                 }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -42,7 +43,7 @@ final class LossAudit {
     /// @param present the revision of each key in the cluster
     List<Long> unannounced(Map<String, Long> acknowledged, Map<String, Long> present) {
         var missing = new HashSet<>(acknowledged.keySet());
-        missing.removeIf(key -> acknowledged.get(key).equals(present.get(key)));
+        missing.removeIf(key -> Objects.equals(acknowledged.get(key), present.get(key)));
         var unannounced =
                 missing.stream()
                         .filter(key -> !lost.contains(key))

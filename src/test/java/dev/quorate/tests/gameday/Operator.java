@@ -31,7 +31,7 @@ final class Operator {
     private static final Pattern ADVICE = Pattern.compile("(?m)^(?:next|Next): .*(?:\\n {6}.*)*");
     private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^\\s'])+");
     private static final Pattern PROMPT = Pattern.compile("\\[y/N]|Type the cluster name");
- private static final Pattern REPEAT = Pattern.compile("same command|command again");
+    private static final Pattern REPEAT = Pattern.compile("same command|command again");
     private static final Pattern UNHEALTHY = Pattern.compile("(?m)^(prod-\\d+) (?!.* healthy )");
 
     /// Runs a command on a terminal.
@@ -58,7 +58,7 @@ final class Operator {
     /// @return false if another disaster interrupted the work
     boolean recover() throws Exception {
         var command = STATUS;
- var remaining = new ArrayList<List<String>>();
+        var remaining = new ArrayList<List<String>>();
         while (true) {
             var result = console.run(command);
             if (result.isEmpty()) {
@@ -76,9 +76,9 @@ final class Operator {
                                 .findFirst()
                                 .orElse(member);
             } else if (!refused) {
- // An error may list a check, which does not prompt, before the change.
- var changed = PROMPT.matcher(run.err()).find();
- command = count(changed || remaining.isEmpty() ? STATUS : remaining.removeFirst());
+                // An error may list a check, which does not prompt, before the change.
+                var changed = PROMPT.matcher(run.err()).find();
+                command = count(changed || remaining.isEmpty() ? STATUS : remaining.removeFirst());
                 continue;
             }
             var advice =
@@ -87,7 +87,7 @@ final class Operator {
                             .map(block -> block.group())
                             .reduce("", (_, last) -> last);
             var offered = commandsIn(advice, command);
- remaining.clear();
+            remaining.clear();
             if (status && run.exitCode() == 0) {
                 // Warnings stay after a command that only shows something, and no daemon is
                 // installed.
@@ -115,7 +115,9 @@ final class Operator {
                                     .filter(each -> tried.add(advice + each))
                                     .findFirst()
                                     .orElse(offered.getFirst()));
- if (refused) { remaining.addAll(offered.subList(offered.indexOf(command) + 1, offered.size())); }
+            if (refused) {
+                remaining.addAll(offered.subList(offered.indexOf(command) + 1, offered.size()));
+            }
         }
     }
 

@@ -38,7 +38,8 @@ class EncryptedInPlaceIT {
 
         assertThat(undo.err()).contains("warning: cannot save the current state");
         assertThat(cluster.etcdctl(endpoint, "get", "config")).contains("latest");
-        assertThat(cluster.status().toString()).contains("the restored data has no backup", "quorate backup now -c dev");
+        assertThat(cluster.status().toString())
+                .contains("the restored data has no backup", "quorate backup now -c dev");
         Files.move(quorate.home().resolve("unmounted"), quorate.home().resolve("store"));
         quorate.succeed("backup", "now", "-c", "dev");
         assertThat(cluster.status().toString()).doesNotContain("has no backup");

@@ -109,7 +109,7 @@ class EscrowIT {
         var obstacle = Files.createDirectories(next.home().resolve("clusters/dev/manager.json/in"));
         recover(trust).expect(15);
         assertThat(next.home().resolve("clusters/dev/pki/signer/key.pem")).exists();
-        DurableFiles.deleteTree(obstacle.getParent());
+        DurableFiles.deleteTree(obstacle.resolveSibling(""));
         assertThat(recover(trust).expect(0).out()).contains("HEALTHY");
         assertThat(object).hasBinaryContent(whole);
 
@@ -285,7 +285,7 @@ class EscrowIT {
         assertThat(status(old, "prod")).doesNotContain("Escrow");
         var trust = fingerprint("prod");
         loseManager();
-        DurableFiles.deleteTree(knownHosts.getParent());
+        DurableFiles.deleteTree(knownHosts.resolveSibling(""));
 
         var recovered = recover(trust).expect(0);
 
@@ -295,7 +295,7 @@ class EscrowIT {
         run(next, "backup now -c prod").expect(0);
 
         DurableFiles.deleteTree(next.home());
-        DurableFiles.deleteTree(knownHosts.getParent());
+        DurableFiles.deleteTree(knownHosts.resolveSibling(""));
         fleet.reset();
         fleet.host(1).wipe();
         var lost = recover(trust).expect(0);

@@ -1,7 +1,5 @@
 package dev.quorate.tests.state;
 
-import org.junit.jupiter.api.Tag;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.AppContext;
@@ -21,6 +19,7 @@ import dev.quorate.tests.fixture.StateEtcd;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

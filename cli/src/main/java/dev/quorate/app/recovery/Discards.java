@@ -14,7 +14,9 @@ public record Discards(Optional<Long> revisions, String description) {
     static Discards unknown(Request request, long revision) {
         return new Discards(
                 Optional.empty(),
-                request.kind() == Request.Kind.UNDO ? "every write since the last restore" : "every write after revision " + revision);
+                request.kind() == Request.Kind.UNDO
+                        ? "every write since the last restore"
+                        : "every write after revision " + revision);
     }
 
     /// Returns empty for a quorum recovery that has every known revision.
@@ -29,8 +31,11 @@ public record Discards(Optional<Long> revisions, String description) {
         }
         var undo = request.kind() == Request.Kind.UNDO;
         long count = current - (undo ? record.inPlace().orElseThrow().served() : revision);
-        // The plan of a restore has its own count. The revisions that a restore skipped are no writes.
-        if (request.kind() == Request.Kind.RESTORE || count < 0 || count >= RevisionBump.REVISIONS) {
+        // The plan of a restore has its own count. The revisions that a restore skipped are no
+        // writes.
+        if (request.kind() == Request.Kind.RESTORE
+                || count < 0
+                || count >= RevisionBump.REVISIONS) {
             return Optional.of(unknown(request, revision));
         }
         return Optional.of(
@@ -39,7 +44,9 @@ public record Discards(Optional<Long> revisions, String description) {
                         "%s %s, and any %s"
                                 .formatted(
                                         Text.count(count, "revision"),
-                                        undo ? "written since the last restore" : "after revision " + revision,
+                                        undo
+                                                ? "written since the last restore"
+                                                : "after revision " + revision,
                                         writable
                                                 ? "that follow until the members stop"
                                                 : "later ones that Quorate has not seen")));

@@ -108,7 +108,10 @@ public final class InPlaceService implements Closeable {
         return plan(
                 request,
                 source,
-                origin, view, layout, new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty()));
+                origin,
+                view,
+                layout,
+                new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty()));
     }
 
     /// Plans `restore undo`. The quarantined data of the old members has every write that they
@@ -245,12 +248,15 @@ public final class InPlaceService implements Closeable {
     private InPlacePlan plan(
             Request request,
             RestoreService.Plan source,
-            String origin, ClusterView view, DataTarget.Layout placed, RecoverySources.Choice choice)
+            String origin,
+            ClusterView view,
+            DataTarget.Layout placed,
+            RecoverySources.Choice choice)
             throws IOException, InterruptedException {
         var record = cluster.record();
         var restore = source.preview().plan();
         var version = restore.options().version();
- var layout = version.equals(cluster.version()) ? placed : cluster.layout(version);
+        var layout = version.equals(cluster.version()) ? placed : cluster.layout(version);
         var notes = new ArrayList<>(choice.notes(request, cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version));

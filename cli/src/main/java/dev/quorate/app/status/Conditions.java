@@ -1,7 +1,5 @@
 package dev.quorate.app.status;
 
-import dev.quorate.restore.rebuild.RevisionBump;
-
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.app.systemd.ServiceStatus;
@@ -20,6 +18,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -120,9 +119,15 @@ public final class Conditions {
         conditions.addAll(recovery.conditions());
         // Only a restore raises the revision this far.
         if (state.record().inPlace().isPresent()
-                && recovery.newest().filter(last -> view.revision() - last.revision() >= RevisionBump.REVISIONS).isPresent()) {
+                && recovery.newest()
+                        .filter(last -> view.revision() - last.revision() >= RevisionBump.REVISIONS)
+                        .isPresent()) {
             conditions.add(
-                    Condition.of(Type.NEW_LINEAGE, "backup", "the restored data has no backup; all backups are from before the restore")
+                    Condition.of(
+                                    Type.NEW_LINEAGE,
+                                    "backup",
+                                    "the restored data has no backup; all backups are from before"
+                                            + " the restore")
                             .withRemedy("quorate backup now -c " + spec.name()));
         }
         EscrowCondition.of(state, spec, recovery.daemonRunning()).ifPresent(conditions::add);

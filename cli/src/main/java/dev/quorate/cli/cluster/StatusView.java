@@ -202,7 +202,9 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         // Revisions that retention removed are not gaps.
         var gaps = window.gaps().stream().filter(gap -> !gap.intended()).count();
         // Only the archive records when a revision was written.
- return "any %s from %s to %s%s".formatted(recovery.archiver().isPresent() ? "point" : "revision",
+        return "any %s from %s to %s%s"
+                .formatted(
+                        recovery.archiver().isPresent() ? "point" : "revision",
                         Text.time(window.start()),
                         recovery.ago(recovery.windowEnd().orElseThrow()),
                         gaps == 0 ? "" : ", " + Text.count(gaps, "gap") + " in the archive");

@@ -84,7 +84,8 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                     return ExitCode.DONE;
                 }
             }
-            return flow.execute(service, service.planRecovery(Optional.ofNullable(from)), true, terminal);
+            return flow.execute(
+                    service, service.planRecovery(Optional.ofNullable(from)), true, terminal);
         }
     }
 }

@@ -194,7 +194,9 @@ final class InPlaceFlow {
                                 : "warning: the members match each other, but cannot be compared"
                                         + " with the source: the cluster was compacted after the"
                                         + " restore");
-        var undo = "\nquorate restore undo -c %s  # to return to the state before this command".formatted(result.cluster());
+        var undo =
+                "\nquorate restore undo -c %s  # to return to the state before this command"
+                        .formatted(result.cluster());
         terminal.next("quorate cluster status -c " + result.cluster() + (recovery ? "" : undo));
     }
 }

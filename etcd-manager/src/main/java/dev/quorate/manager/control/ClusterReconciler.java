@@ -169,7 +169,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         var spec = cluster.spec();
         var view = observe(spec, Observer.Purpose.MONITOR);
         // The signal that stops the daemon may have ended its SSH connections too.
- if (watch.stopping() || ManagedTarget.catchUp(cluster, spec, view)) {
+        if (watch.stopping() || ManagedTarget.catchUp(cluster, spec, view)) {
             return Duration.ZERO;
         }
         readJournal();

@@ -1,7 +1,5 @@
 package dev.quorate.manager.control;
 
-import org.jspecify.annotations.Nullable;
-
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.apply.RestoredData;
@@ -34,6 +32,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -97,7 +96,12 @@ public final class ManagedTarget implements DataTarget {
                                 view.hosts().stream().map(ManagedTarget::copy).toList(),
                                 List.of(),
                                 Map.of()),
-                        () -> report(context, context.observe(spec, ProbeTimeout.NORMAL, Observer.Purpose.CHANGE), Map.of()),
+                        () ->
+                                report(
+                                        context,
+                                        context.observe(
+                                                spec, ProbeTimeout.NORMAL, Observer.Purpose.CHANGE),
+                                        Map.of()),
                         Set.of());
     }
 
@@ -116,7 +120,8 @@ public final class ManagedTarget implements DataTarget {
     }
 
     private static TargetReport report(
-            ClusterContext context, ClusterView view, Map<String, String> staged) throws IOException {
+            ClusterContext context, ClusterView view, Map<String, String> staged)
+            throws IOException {
         var owner = context.owner();
         var quarantined = new ArrayList<Copy>();
         for (var host : view.hosts()) {

@@ -41,7 +41,9 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
             if (!(answer instanceof Outside(var earlier, var later))) {
                 return answer;
             }
-            after = Stream.concat(after.stream(), later.stream()).min(Comparator.comparing(point -> point.at().orElse(Instant.MAX)));
+            after =
+                    Stream.concat(after.stream(), later.stream())
+                            .min(Comparator.comparing(point -> point.at().orElse(Instant.MAX)));
             before = earlier;
             if (before.isPresent()) {
                 break;

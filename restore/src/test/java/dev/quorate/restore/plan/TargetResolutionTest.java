@@ -391,6 +391,17 @@ class TargetResolutionTest {
     }
 
     @Test
+    void suggestsNearestLaterPointOfAnOlderLineage() throws Exception {
+        shelf.base(TestRepository.LINEAGE, 10, 1);
+        shelf.base(TestRepository.LINEAGE, 20, 1);
+        shelf.base(OTHER, 65, 62);
+
+        var between = unreachable(at(TestRepository.received(15)));
+
+        assertThat(between.after().orElseThrow().revision()).isEqualTo(20);
+    }
+
+    @Test
     void suggestsOnlyPointsOfSpecifiedLineage() throws Exception {
         shelf.archived();
         shelf.base(OTHER, 65, 62);
