@@ -219,7 +219,9 @@ class KubeadmRestoreIT {
 
         assertThat(rebooted.succeed("ls " + MANIFESTS)).isEmpty();
         assertThat(run("cluster status prod").toString())
-                .contains("restore has not finished", "quorate " + command);
+                .containsIgnoringWhitespaces(
+                        "restore has not finished",
+                        "quorate " + command.replace(" --confirm prod", ""));
         run("backup now -c prod").expectRefusal(6, "has not finished");
         run("cluster forget prod --yes").expectRefusal(6, "has not finished");
 
@@ -328,6 +330,7 @@ class KubeadmRestoreIT {
         var state = StateDirectory.open(QUORATE.home()).cluster("prod").orElseThrow();
         var finished = state.record();
         assertThat(finished.inPlace()).isPresent();
+        assertThat(finished.state()).isEqualTo(ClusterRecord.State.ACTIVE);
 
         // As on a manager that was recovered from an escrow.
         state.write(finished.in(ClusterRecord.State.RESTORING));

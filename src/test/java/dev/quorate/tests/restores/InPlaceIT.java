@@ -126,7 +126,8 @@ class InPlaceIT {
                 .until(() -> daemon.errors().contains("in-place restore has not finished"));
 
         assertThat(MemberProcess.on(cluster.dataDirectory("local-1"))).isEmpty();
-        assertThat(cluster.status().path("next").asString()).contains("quorate " + restore);
+        assertThat(cluster.status().path("next").asString())
+                .contains("quorate " + restore.replace(" --confirm dev", ""));
         quorate.run(words("member start -c dev --yes"))
                 .expectRefusal(6, restore.replace(" --confirm dev", ""));
         quorate.run(words("cluster apply -c dev --yes"))

@@ -159,7 +159,9 @@ public record StatusService(AppContext app) {
                 return new Diagnosis(stopped, Optional.of("quorate ops resume " + open.get().id()));
             }
         }
-        var outdated = OutdatedSpec.of(cluster, view).filter(_ -> view.quorum().held());
+        var outdated =
+                OutdatedSpec.of(cluster, view)
+                        .filter(_ -> view.membership().filter(Membership::confirmed).isPresent());
         return new Diagnosis(
                 stopped,
                 outdated.isPresent()

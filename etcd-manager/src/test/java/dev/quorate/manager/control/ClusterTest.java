@@ -104,7 +104,7 @@ class ClusterTest {
                     owner.managerUid(),
                     "c",
                     owner.clusterUid(),
-                    "c-1",
+                    owner.incarnation(),
                     "c-1",
                     Optional.of(MEMBER),
                     Optional.empty(),

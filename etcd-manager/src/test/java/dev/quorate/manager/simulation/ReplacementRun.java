@@ -107,6 +107,14 @@ final class ReplacementRun implements AutoCloseable {
         return writes;
     }
 
+    /// Returns the writes that any machine has in place.
+    BitSet onAnyDisk() {
+        var writes = new BitSet();
+        world.machines()
+                .forEach(at -> at.data().ifPresent(data -> writes.or(Snapshot.of(data).writes())));
+        return writes;
+    }
+
     /// Returns the writes in the newest backup.
     BitSet backedUp() {
         return (BitSet) backups.lastEntry().getValue().writes().clone();

@@ -117,8 +117,12 @@ class ReplacementSimulationTest {
             members.subList(0, mishap == Mishap.KILL_AND_ONE_DISK_LOST ? 1 : 2)
                     .forEach(at -> at.wipe(false));
         }
+        // Two restored members can acknowledge writes before the third has started.
+        var destroyed = run.acknowledgedExceptBy(earlier);
+        destroyed.andNot(run.onAnyDisk());
         run.followAdvice();
-
+        var restored = run.acknowledgedExceptBy(earlier);
+        restored.andNot(destroyed);
         var content = run.content();
         var asked =
                 kind == Request.Kind.RESTORE
@@ -131,7 +135,7 @@ class ReplacementSimulationTest {
                     content, complete ? backedUp : run.firstBackup().writes(), "the backups");
             return true;
         }
-        assertContains(content, run.acknowledgedExceptBy(earlier), "the restored members");
+        assertContains(content, restored, "the restored members");
         var tookEffect =
                 kind == Request.Kind.RECOVERY || !contains(content, run.acknowledgedBy(replaced));
         if (!tookEffect) {
