@@ -11,6 +11,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -58,9 +59,12 @@ public record ClusterService(AppContext app) {
         var plan =
                 new ChangeService(app)
                         .plan(cluster, new Intent.Reconcile(), desired.withEscrow(escrow), command);
-        if (file == null
-                && plan.preview().steps().stream()
-                        .anyMatch(next -> next.step() instanceof PlanStep.RemoveMember)) {
+        var doubtful =
+                plan.preview().steps().stream()
+                                .anyMatch(next -> next.step() instanceof PlanStep.RemoveMember)
+                        || (plan.preview().end() instanceof Refuse refuse
+                                && refuse.code() == ErrorCode.QUORUM_UNCONFIRMED);
+        if (file == null && doubtful) {
             var outdated = OutdatedSpec.of(cluster, cluster.observe(AppContext.PROBE_TIMEOUT));
             if (outdated.isPresent()) {
                 return new ChangePlan(

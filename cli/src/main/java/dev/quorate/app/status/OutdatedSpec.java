@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 
@@ -26,7 +27,8 @@ public final class OutdatedSpec {
                         .filter(voter -> voter.host().isEmpty())
                         .map(voter -> voter.member().label())
                         .toList();
-        if (unknown.isEmpty() && (voters.size() <= spec.members() || shrinking(cluster))) {
+        if (view.membership().filter(Membership::confirmed).isEmpty()
+                || (unknown.isEmpty() && (voters.size() <= spec.members() || shrinking(cluster)))) {
             return Optional.empty();
         }
         return Optional.of(

@@ -159,9 +159,7 @@ public record StatusService(AppContext app) {
                 return new Diagnosis(stopped, Optional.of("quorate ops resume " + open.get().id()));
             }
         }
-        var outdated =
-                OutdatedSpec.of(cluster, view)
-                        .filter(_ -> view.membership().filter(Membership::confirmed).isPresent());
+        var outdated = OutdatedSpec.of(cluster, view);
         return new Diagnosis(
                 stopped,
                 outdated.isPresent()

@@ -14,9 +14,12 @@ import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
+import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
+import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -32,6 +35,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -170,6 +174,21 @@ class RestoreVerifierTest {
     void comparesEveryKeyWhenLeaseExpiredBeforeFirstHash() throws Exception {
         Cluster.ClusterPorts outside;
         try (var prepared = prepare(EtcdVersion.parse(OLD))) {
+            // An etcd on a host without an identity record is not taken for the cluster.
+            var owner = prepared.owner();
+            prepared.hosts()
+                    .writeRecord(
+                            prepared.spec().hosts().getFirst(),
+                            new IdentityRecord(
+                                    owner.managerUid(),
+                                    "again",
+                                    owner.clusterUid(),
+                                    owner.incarnation(),
+                                    "again-1",
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    IdentityRecord.State.PLACED,
+                                    Instant.EPOCH));
             outside =
                     new Cluster.ClusterPorts(
                             new Moved(prepared.spec().hosts().getFirst()),
