@@ -7,19 +7,23 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.compressors.gzip.GzipCompressorOutputStream;
 import org.apache.commons.compress.compressors.gzip.GzipParameters;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.zip.Deflater;
+import java.util.zip.DeflaterOutputStream;
 
 /// A file or a directory tree, sent as a compressed tar archive to `receive` in `change.sh`.
 ///
 /// @param name the name of `source` in the archive
 record Upload(Path source, String name, List<Path> files) implements SshConnection.Payload {
     private static final long BYTES_PER_SECOND_MIN = 100_000;
+    private static final int SAMPLE_BYTES = 4 << 20;
 
     static Upload of(Path source, String name) throws IOException {
         try (var tree = Files.walk(source)) {
@@ -47,10 +51,28 @@ record Upload(Path source, String name, List<Path> files) implements SshConnecti
                         / BYTES_PER_SECOND_MIN);
     }
 
+    /// Samples the middle of the largest file. Deflate is slowest on data that it cannot compress,
+    /// such as encrypted values.
+    private boolean compressible() throws IOException {
+        var largest = files.stream().max(Comparator.comparingLong(file -> file.toFile().length()));
+        if (largest.isEmpty()) {
+            return true;
+        }
+        try (var in = Files.newInputStream(largest.get())) {
+            in.skipNBytes(Files.size(largest.get()) / 2);
+            var sample = in.readNBytes(SAMPLE_BYTES);
+            var packed = new ByteArrayOutputStream();
+            try (var out = new DeflaterOutputStream(packed)) {
+                out.write(sample);
+            }
+            return packed.size() < 0.8 * sample.length;
+        }
+    }
+
     @Override
     public void writeTo(OutputStream out) throws IOException {
         var fast = new GzipParameters();
-        fast.setCompressionLevel(Deflater.BEST_SPEED);
+        fast.setCompressionLevel(compressible() ? Deflater.BEST_SPEED : Deflater.NO_COMPRESSION);
         fast.setBufferSize(1 << 16);
         try (var tar = new TarArchiveOutputStream(new GzipCompressorOutputStream(out, fast))) {
             tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_STAR);
