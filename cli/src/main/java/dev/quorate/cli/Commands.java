@@ -88,6 +88,7 @@ import dev.quorate.cli.restore.DrCommand;
 import dev.quorate.cli.restore.DrDrillCommand;
 import dev.quorate.cli.restore.DrRecoverManagerCommand;
 import dev.quorate.cli.restore.DrRecoverQuorumCommand;
+import dev.quorate.cli.restore.DrRescueCommand;
 import dev.quorate.cli.restore.DrRunbookCommand;
 import dev.quorate.cli.restore.DrStatusCommand;
 import dev.quorate.cli.restore.RestoreCommand;
@@ -263,6 +264,7 @@ final class Commands {
                 DrCommand::new,
                 new Verb("recover-quorum", DrRecoverQuorumCommand::new),
                 new Verb("recover-manager", DrRecoverManagerCommand::new),
+                new Verb("rescue", DrRescueCommand::new),
                 new Verb("drill", DrDrillCommand::new),
                 new Verb("status", DrStatusCommand::new),
                 new Verb("runbook", DrRunbookCommand::new));

@@ -9,6 +9,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.rescue.RescueService;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -29,6 +30,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.rescue.read.DataDirectory;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -244,7 +246,8 @@ public record SnapshotFileService(AppContext app) {
         var directory = new TemporaryDirectory(scratch.newFile());
         try (var unpacked = new TemporaryDirectory(scratch.newFile());
                 var transfer = progress.transfer()) {
-            var snapshot = ForeignSnapshot.open(file, unpacked, transfer);
+            var snapshot =
+                    ForeignSnapshot.open(withLog(file, unpacked, progress), unpacked, transfer);
             // The name becomes the origin of the new cluster, so an interrupted restore resumes
             // only with the same content.
             var name = "file-" + snapshot.report().sha256().substring(0, NAME_DIGITS);
@@ -277,6 +280,17 @@ public record SnapshotFileService(AppContext app) {
         } catch (Throwable failed) {
             directory.close();
             throw failed;
+        }
+    }
+
+    /// A member's database lacks the last acknowledged writes, which are only in its log.
+    private Path withLog(Path file, TemporaryDirectory work, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (DataDirectory.containing(file).isEmpty()) {
+            return file;
+        }
+        try (var rescue = RescueService.open(app, List.of(file), progress)) {
+            return rescue.snapshot(work, progress);
         }
     }
 }

@@ -111,7 +111,7 @@ public final class InPlaceService implements Closeable {
                 origin,
                 view,
                 layout,
-                new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty()));
+                new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty(), false));
     }
 
     /// Plans `restore undo`. The quarantined data of the old members has every write that they
@@ -257,7 +257,7 @@ public final class InPlaceService implements Closeable {
         var restore = source.preview().plan();
         var version = restore.options().version();
         var layout = version.equals(cluster.version()) ? placed : cluster.layout(version);
-        var notes = new ArrayList<>(choice.notes(request, cluster.handle()));
+        var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version));
         if (cluster.restoring()) {

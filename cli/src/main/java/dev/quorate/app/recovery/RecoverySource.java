@@ -2,10 +2,15 @@ package dev.quorate.app.recovery;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
+import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.replace.SourceChoice;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rescue.RescueResult;
+import dev.quorate.restore.rescue.Verdict;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /// A member's data or the backups, and the revision that they would recover.
@@ -13,13 +18,17 @@ import java.util.Optional;
 /// @param name a member's name, or [#BACKUP]
 /// @param location the member's host, or the backup store
 /// @param revision empty if the source cannot be used
+/// @param verdict how far a member's data can be trusted; empty for the backups
 /// @param problem the reason why it cannot be used, or why it is used only on request
+/// @param notes what the operator must know if this source is selected
 public record RecoverySource(
         String name,
         String location,
         Optional<Long> revision,
+        Optional<Verdict> verdict,
         Optional<String> problem,
-        @JsonIgnore Optional<Point> point)
+        @JsonIgnore Optional<Point> point,
+        @JsonIgnore List<String> notes)
         implements SourceChoice.Candidate {
     /// The name of the source that consists of the backups and the archive.
     public static final String BACKUP = "backup";
@@ -29,15 +38,53 @@ public record RecoverySource(
 
     static RecoverySource usable(String name, String location, long revision, Point point) {
         return new RecoverySource(
-                name, location, Optional.of(revision), Optional.empty(), Optional.of(point));
+                name,
+                location,
+                Optional.of(revision),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(point),
+                List.of());
+    }
+
+    static RecoverySource rescued(
+            String name, String location, RescueResult result, Point point, List<String> damage) {
+        var notes = new ArrayList<>(damage);
+        var problem = Optional.<String>empty();
+        if (!result.verdict().consistent()) {
+            problem = Optional.of("damaged; used only with recover-quorum --from");
+            notes.add(
+                    "Keys are or may be lost, and %s left out. To list them, run quorate dr rescue on the data directory."
+                            .formatted(
+                                    Text.count(
+                                            result.doubtful().names().keyCount(),
+                                            "doubtful key is",
+                                            "doubtful keys are")));
+        }
+        notes.addAll(result.remarks());
+        return new RecoverySource(
+                name,
+                location,
+                Optional.of(result.revision()),
+                Optional.of(result.verdict()),
+                problem,
+                Optional.of(point),
+                notes);
     }
 
     RecoverySource withProblem(String text) {
-        return new RecoverySource(name, location, revision, Optional.of(text), point);
+        return new RecoverySource(
+                name, location, revision, verdict, Optional.of(text), point, notes);
     }
 
     static RecoverySource unusable(String name, String location, String problem) {
         return new RecoverySource(
-                name, location, Optional.empty(), Optional.of(problem), Optional.empty());
+                name,
+                location,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(problem),
+                Optional.empty(),
+                List.of());
     }
 }

@@ -12,11 +12,7 @@ import dev.quorate.app.status.DataComparison;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.snapshot.SnapshotVerdict;
-import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.status.SpoolState;
-import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
@@ -24,16 +20,15 @@ import dev.quorate.manager.replace.SourceChoice;
 import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Finds every copy of one incarnation's data, and the revision that each would recover. A source
@@ -45,10 +40,12 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
     /// The sources that were compared.
     ///
     /// @param from the source that the operator has named
+    /// @param majority whether the sources together have every acknowledged write
     record Choice(
             List<RecoverySource> sources,
             Optional<RecoverySource> selected,
-            Optional<String> from) {
+            Optional<String> from,
+            boolean majority) {
         long highestRevision() {
             return sources.stream()
                     .flatMap(source -> source.revision().stream())
@@ -56,7 +53,7 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
         }
 
         /// Describes what the selected source lacks.
-        List<String> notes(ClusterRecord.Request request, Cluster cluster) throws IOException {
+        List<String> notes(Cluster cluster) throws IOException {
             if (selected.isEmpty()) {
                 return List.of();
             }
@@ -77,13 +74,14 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                         "The backups lack %s on the daemon's machine, which may be newer. To upload them first, run there: quorate daemon run"
                                 .formatted(Text.count(spooled, "archive segment")));
             }
+            notes.addAll(selected.get().notes());
             if (!(selected.get().point().orElseThrow().target() instanceof RestoreTarget.File)) {
                 notes.add(
                         "Writes after revision %d were not backed up and are lost."
                                 .formatted(revision));
-            } else if (request.kind() == ClusterRecord.Request.Kind.RECOVERY) {
+            } else if (!majority || revision < highestRevision()) {
                 notes.add(
-                        "Writes that %s did not know to be committed are lost, even if clients saw them acknowledged."
+                        "Writes that never reached %s are lost, even if clients saw them acknowledged."
                                 .formatted(selected.get().name()));
             }
             notes.add("Watchers must relist, and lease TTLs restart.");
@@ -91,8 +89,8 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
         }
     }
 
-    private interface Reader {
-        RecoverySource read() throws IOException, InterruptedException;
+    interface Reader<T> {
+        T read() throws IOException, InterruptedException;
     }
 
     /// Lists the members first. At the same revision they are the better source, because the
@@ -102,34 +100,33 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
     Choice choose(TargetReport report, ClusterView view, Optional<String> from)
             throws IOException, InterruptedException {
         long bytes = view.answers().stream().mapToLong(Answered::dbSize).max().orElse(0);
-        var sources = new ArrayList<RecoverySource>();
-        for (var copy : report.copiesOf(state.incarnation())) {
-            sources.add(
-                    copy.data() == TargetReport.Data.MISSING
-                            ? RecoverySource.unusable(
-                                    copy.member(), copy.host(), "the data is missing")
-                            : attempt(
-                                    copy.member(),
-                                    copy.host(),
-                                    () -> checked(read(copy, bytes), copy.id())));
-        }
         var store = cluster.options().store();
         var address =
                 store.isPresent()
                         ? store.get()
                         : ClusterStore.address(cluster.app().stateDirectory(), cluster.handle());
-        var members =
-                sources.stream()
-                        .flatMap(source -> source.point().stream())
-                        .map(Point::lineage)
-                        .findFirst();
-        sources.add(
-                attempt(RecoverySource.BACKUP, address.toString(), () -> backups(store, members)));
-        var selected = SourceChoice.select(sources, from);
-        if (selected.isEmpty()) {
-            throw noSource(sources, from);
+        try (var survivors = new Survivors(cluster, work)) {
+            for (var copy : report.copiesOf(state.incarnation())) {
+                survivors.fetch(copy, bytes);
+            }
+            var members = survivors.lineage(state.incarnation());
+            var backups =
+                    attempt(
+                            () -> backups(store, members),
+                            problem ->
+                                    RecoverySource.unusable(
+                                            RecoverySource.BACKUP, address.toString(), problem));
+            var usual =
+                    members.or(() -> backups.point().map(Point::lineage))
+                            .orElse(LineageId.of(0, state.incarnation()));
+            var sources = new ArrayList<>(survivors.read(state.incarnation(), usual));
+            sources.add(backups);
+            var selected = SourceChoice.select(sources, from);
+            if (selected.isEmpty()) {
+                throw noSource(sources, from);
+            }
+            return new Choice(sources, selected, from, survivors.majority());
         }
-        return new Choice(sources, selected, from);
     }
 
     private OperatorException noSource(List<RecoverySource> sources, Optional<String> from) {
@@ -148,13 +145,22 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                 "Nothing was changed.",
                 from.isPresent()
                         ? "run the same command with a usable source, or without --from"
-                        : "quorate backup window -c %1$s  # checks the store, and shows older data\nquorate restore run -c %1$s --latest --in-place  # if there is older data\nquorate restore run -c %1$s --from-file FILE --in-place  # if you have a snapshot file"
-                                .formatted(cluster.handle().name()));
+                        : sources.stream()
+                                        .filter(source -> source.revision().isPresent())
+                                        .map(source ->
+                                                "quorate dr recover-quorum -c %s --from %s --dry-run  # shows what is lost\n"
+                                                        .formatted(
+                                                                cluster.handle().name(),
+                                                                source.name()))
+                                        .collect(Collectors.joining())
+                                + "quorate backup window -c %1$s  # checks the store, and shows older data\nquorate restore run -c %1$s --latest --in-place  # if there is older data\nquorate restore run -c %1$s --from-file FILE --in-place  # if you have a snapshot file"
+                                        .formatted(cluster.handle().name()));
     }
 
     /// Marks a member that the daemon has found to differ. Its data can still be structurally
     /// intact.
-    private RecoverySource checked(RecoverySource source, Optional<MemberId> id)
+    static RecoverySource checked(
+            InPlaceCluster cluster, RecoverySource source, Optional<MemberId> id)
             throws IOException {
         return DataComparison.file(cluster.handle().state())
                 .readIfValid()
@@ -168,60 +174,15 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                 .orElse(source);
     }
 
-    private static RecoverySource attempt(String name, String location, Reader reader)
+    /// Runs a reader, and turns the cause of its failure into a result.
+    static <T> T attempt(Reader<T> reader, Function<String, T> otherwise)
             throws IOException, InterruptedException {
         try {
             return reader.read();
         } catch (ClosedByInterruptException interrupted) {
             throw interrupted;
-        } catch (OperatorException failed) {
-            return RecoverySource.unusable(name, location, failed.problem());
-        } catch (IOException failed) {
-            return RecoverySource.unusable(
-                    name,
-                    location,
-                    failed.getClass() == IOException.class
-                            ? String.valueOf(failed.getMessage())
-                            : Errors.toOperatorException(failed).problem());
-        }
-    }
-
-    /// @param bytes the size of the database, or 0 if it is unknown
-    private RecoverySource read(TargetReport.Copy copy, long bytes)
-            throws IOException, InterruptedException {
-        var member = copy.member();
-        var host = copy.host();
-        var etcd = cluster.binaries(cluster.version());
-        var directory = work.resolve(host, 2 * bytes);
-        var file = directory.resolveSibling("%s-on-%s.db".formatted(member, host));
-        try (var _ =
-                cluster.progress()
-                        .task("Reading the data of %s on host %s".formatted(member, host))) {
-            cluster.target()
-                    .fetch(
-                            copy,
-                            Files.createDirectories(
-                                            directory.resolve("data"), DurableFiles.OWNER_DIRECTORY)
-                                    .resolve("member"));
-            var lineage =
-                    LineageId.of(
-                            new IsolatedEtcd(etcd, directory).snapshotTo(file).clusterId(),
-                            state.incarnation());
-            try (var snapshot = SnapshotFile.open(file)) {
-                return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                    case SnapshotVerdict.Intact(var report) ->
-                            RecoverySource.usable(
-                                    member,
-                                    host,
-                                    report.revision(),
-                                    new Point(new RestoreTarget.File(file), lineage));
-                    case SnapshotVerdict.Corrupt(var findings) ->
-                            RecoverySource.unusable(
-                                    member, host, "the data is corrupt: " + findings.getFirst());
-                };
-            }
-        } finally {
-            DurableFiles.deleteTree(directory);
+        } catch (OperatorException | IOException failed) {
+            return otherwise.apply(Errors.toOperatorException(failed).problem());
         }
     }
 

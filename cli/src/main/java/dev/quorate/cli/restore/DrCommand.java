@@ -7,7 +7,8 @@ import picocli.CommandLine.Command;
 /// Groups the disaster recovery commands.
 @Command(
         name = "dr",
-        description = "Recover quorum or the manager, run drills and generate runbooks",
+        description =
+                "Recover quorum or the manager, rescue data, run drills and generate runbooks",
         footerHeading = "%nExample:%n",
         footer = "  quorate dr drill -c prod",
         mixinStandardHelpOptions = true)

@@ -20,6 +20,7 @@ import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.restore.rescue.Verdict;
 
 import org.jspecify.annotations.Nullable;
 
@@ -115,13 +116,14 @@ final class InPlaceFlow {
     private List<String> lines(InPlacePlan plan) {
         var lines = new ArrayList<String>();
         if (!plan.sources().isEmpty()) {
-            var table = new Table("SOURCE", "LOCATION", "REVISION", "NOTE");
+            var table = new Table("SOURCE", "LOCATION", "REVISION", "VERDICT", "NOTE");
             plan.sources()
                     .forEach(source ->
                             table.row(
                                     source.name(),
                                     source.location(),
                                     source.revision().map(String::valueOf).orElse("-"),
+                                    source.verdict().map(Verdict::label).orElse("-"),
                                     Text.printable(
                                             source.problem()
                                                     .orElse(

@@ -194,8 +194,8 @@ final class RestoreOptions {
                 names = "--from-file",
                 paramLabel = "FILE",
                 description =
-                        "A snapshot file of any tool, instead of a backup. See quorate snapshot"
-                                + " verify for the formats.")
+                        "A snapshot file of any tool, or the data directory of a stopped member,"
+                            + " instead of a backup. See quorate snapshot verify for the formats.")
         private @Nullable Path fromFile;
     }
 

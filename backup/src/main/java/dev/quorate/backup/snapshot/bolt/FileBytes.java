@@ -77,7 +77,7 @@ public final class FileBytes {
     }
 
     /// Compares a range with one in other memory.
-    int compare(long left, long leftLength, FileBytes other, long right, long rightLength) {
+    public int compare(long left, long leftLength, FileBytes other, long right, long rightLength) {
         long common = Math.min(leftLength, rightLength);
         long at = 0;
         for (; at + Long.BYTES <= common; at += Long.BYTES) {

@@ -1,5 +1,7 @@
 package dev.quorate.backup.snapshot.mvcc;
 
+import dev.quorate.backup.snapshot.bolt.FileBytes;
+
 /// Computes two independent seeded hashes of a user's key.
 public final class KeyHash {
 
@@ -18,11 +20,14 @@ public final class KeyHash {
 
     /// Hashes the key of an entry.
     public void of(Entry entry) {
-        var bytes = entry.bytes();
-        long length = entry.keyLength();
+        of(entry.bytes(), entry.keyOffset(), entry.keyLength());
+    }
+
+    /// Hashes a range of bytes.
+    public void of(FileBytes bytes, long offset, long length) {
         long left = firstSeed ^ length;
         long right = secondSeed ^ length;
-        long at = entry.keyOffset();
+        long at = offset;
         long end = at + length;
         for (; at + Long.BYTES <= end; at += Long.BYTES) {
             long word = bytes.longAt(at);

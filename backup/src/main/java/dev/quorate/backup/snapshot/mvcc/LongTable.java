@@ -44,6 +44,11 @@ public final class LongTable implements AutoCloseable {
         }
     }
 
+    public long get(long key, long absent) {
+        long slot = find(key);
+        return at(slot, 0) == EMPTY ? absent : at(slot, 1);
+    }
+
     /// Changes the value of a key if it is present.
     public void replace(long key, long value) {
         long slot = find(key);

@@ -60,6 +60,11 @@ public final class ProtobufReader {
         return field;
     }
 
+    /// Returns whether the current field is length-delimited.
+    public boolean isBytes() {
+        return wireType == BYTES;
+    }
+
     /// Reads the current field as a varint.
     public long number() throws SnapshotException {
         require(VARINT);

@@ -81,6 +81,11 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
                 : this;
     }
 
+    /// Returns the minor version, such as `3.6`.
+    public String line() {
+        return major + "." + minor;
+    }
+
     /// Returns the newest known patch of this minor version, for suggestions.
     public EtcdVersion newestKnownPatch() {
         return newestKnown(minor);

@@ -1,0 +1,246 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.Errors;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.recovery.RecoverySource.Point;
+import dev.quorate.backup.foreign.ForeignSnapshot;
+import dev.quorate.backup.foreign.TemporaryDirectory;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.replace.TargetReport.Copy;
+import dev.quorate.manager.replace.TargetReport.Data;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rescue.BackupComparison;
+import dev.quorate.restore.rescue.Rescue;
+import dev.quorate.restore.rescue.RescueResult;
+import dev.quorate.restore.rescue.Verdict;
+import dev.quorate.restore.rescue.read.DataDirectory;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Copies the data of a cluster's members to this machine, and rescues each copy.
+///
+/// A log can end in entries that are not marked as committed. They may have been acknowledged, so
+/// they are kept, unless a log with a later term or the backups show that they were replaced.
+final class Survivors implements Closeable {
+
+    /// The name of the source that combines the data of all members.
+    private static final String COMBINED = "members";
+
+    private final InPlaceCluster cluster;
+    private final TemporaryDirectory work;
+    private final Map<DataDirectory, Copy> copies = new LinkedHashMap<>();
+    private final List<RecoverySource> unusable = new ArrayList<>();
+    private boolean majority;
+
+    /// @param work keeps the snapshot files
+    Survivors(InPlaceCluster cluster, TemporaryDirectory work) {
+        this.cluster = cluster;
+        this.work = work;
+    }
+
+    /// @param bytes the size of the database, or 0 if it is unknown
+    void fetch(Copy copy, long bytes) throws IOException, InterruptedException {
+        RecoverySources.Reader<Optional<RecoverySource>> reader =
+                () -> {
+                    if (copy.data() == Data.MISSING) {
+                        throw new IOException("the data is missing");
+                    }
+                    var directory = work.resolve(copy.host(), 2 * bytes);
+                    try (var _ = cluster.progress().task("Copying the data of " + text(copy))) {
+                        Files.createDirectory(directory, DurableFiles.OWNER_DIRECTORY);
+                        cluster.target().fetch(copy, directory.resolve("member"));
+                        if (!DataDirectory.hasData(directory)) {
+                            throw new IOException("it has neither a database nor a log");
+                        }
+                        copies.put(DataDirectory.open(directory), copy);
+                        return Optional.empty();
+                    } catch (IOException | OperatorException failed) {
+                        DurableFiles.deleteTree(directory);
+                        throw failed;
+                    }
+                };
+        RecoverySources.attempt(
+                        reader,
+                        problem ->
+                                Optional.of(
+                                        RecoverySource.unusable(
+                                                copy.member(), copy.host(), problem)))
+                .ifPresent(unusable::add);
+    }
+
+    private static String text(Copy copy) {
+        return "%s on host %s".formatted(copy.member(), copy.host());
+    }
+
+    /// Returns the lineage of the members' data, if any log shows the cluster ID.
+    Optional<LineageId> lineage(String incarnation) {
+        return DataDirectory.mostRecentFirst(copies.keySet()).stream()
+                .flatMap(directory -> lineage(directory, incarnation).stream())
+                .findFirst();
+    }
+
+    private static Optional<LineageId> lineage(DataDirectory directory, String incarnation) {
+        long id = directory.log().clusterId();
+        return id == 0 ? Optional.empty() : Optional.of(LineageId.of(id, incarnation));
+    }
+
+    /// Returns the sources, with the most recent log first.
+    ///
+    /// @param usual the lineage of data without a log
+    List<RecoverySource> read(String incarnation, LineageId usual)
+            throws IOException, InterruptedException {
+        var ranked = DataDirectory.mostRecentFirst(copies.keySet());
+        var related = new ArrayList<DataDirectory>();
+        for (var directory : ranked) {
+            if (related.isEmpty() || !directory.foreignTo(ranked.getFirst())) {
+                related.add(directory);
+            }
+        }
+        int members = ranked.isEmpty() ? 0 : ranked.getFirst().members().size();
+        majority =
+                2 * related.stream().filter(directory -> directory.log().complete()).count()
+                        > (members > 0 ? members : cluster.stored().members());
+        var sources = new ArrayList<RecoverySource>();
+        for (var directory : ranked) {
+            var copy = copy(directory);
+            var lineage = lineage(directory, incarnation).orElse(usual);
+            long last =
+                    related.contains(directory)
+                            ? directory.log().lastAgreedWith(ranked.getFirst().log())
+                            : Long.MAX_VALUE;
+            sources.add(
+                    RecoverySources.checked(
+                            cluster,
+                            rescue(copy.member(), copy.host(), List.of(directory), last, lineage),
+                            copy.id()));
+        }
+        if (related.size() > 1
+                && !sources.getFirst().verdict().equals(Optional.of(Verdict.EXACT))) {
+            var lineage = lineage(incarnation).orElse(usual);
+            var combined =
+                    rescue(
+                            COMBINED,
+                            Text.count(related.size(), "host"),
+                            related,
+                            Long.MAX_VALUE,
+                            lineage);
+            for (var directory : related) {
+                combined = RecoverySources.checked(cluster, combined, copy(directory).id());
+            }
+            sources.add(combined);
+        }
+        sources.addAll(unusable);
+        return sources;
+    }
+
+    private Copy copy(DataDirectory directory) {
+        return Objects.requireNonNull(copies.get(directory));
+    }
+
+    /// Returns whether the logs of a majority were read. One of them has every acknowledged write.
+    boolean majority() {
+        return majority;
+    }
+
+    private RecoverySource rescue(
+            String name,
+            String location,
+            List<DataDirectory> directories,
+            long last,
+            LineageId lineage)
+            throws IOException, InterruptedException {
+        return RecoverySources.attempt(
+                () -> {
+                    var file = work.resolve("%s-on-%s.db".formatted(name, location), 0);
+                    var notes = new ArrayList<String>();
+                    var result = rescue(name, directories, last, file);
+                    if (!majority
+                            && result.uncommittedEntries() > 0
+                            && contradicted(file, result, lineage, notes)) {
+                        long commit =
+                                directories.stream()
+                                        .mapToLong(each -> each.log().commit())
+                                        .max()
+                                        .orElseThrow();
+                        result = rescue(name, directories, commit, file);
+                    }
+                    if (result.empty()) {
+                        throw new IOException("no key can be rescued from the damaged data");
+                    }
+                    if (result.verdict() != Verdict.EXACT) {
+                        directories.forEach(each ->
+                                each.damage()
+                                        .forEach(found ->
+                                                notes.add(
+                                                        copy(each).member()
+                                                                + ": "
+                                                                + found.description())));
+                    }
+                    return RecoverySource.rescued(
+                            name,
+                            location,
+                            result,
+                            new Point(new RestoreTarget.File(file), lineage),
+                            notes);
+                },
+                problem -> RecoverySource.unusable(name, location, problem));
+    }
+
+    private RescueResult rescue(String name, List<DataDirectory> directories, long last, Path file)
+            throws IOException, InterruptedException {
+        var minor = directories.getFirst().version().orElse(cluster.version().line());
+        var data = ForeignSnapshot.release(minor).orElseThrow();
+        var version = cluster.version().canStartOnDataFrom(data) ? cluster.version() : data;
+        try (var _ = cluster.progress().task("Reading the data of " + name)) {
+            return Rescue.run(
+                    directories,
+                    new Rescue.Options(minor, () -> cluster.binaries(version), false, last, work),
+                    file);
+        }
+    }
+
+    /// Each request creates at most one revision, so the uncommitted ones are among the last.
+    private boolean contradicted(
+            Path file, RescueResult result, LineageId lineage, List<String> notes)
+            throws IOException, InterruptedException {
+        try (var scope =
+                BackupScope.openForReading(
+                                cluster.app(), cluster.handle().name(), cluster.options().store())
+                        .withIdentities(cluster.options().identities())) {
+            return new BackupComparison(
+                            file, lineage, result.revision() - result.uncommittedEntries())
+                    .differs(scope.catalog(), scope.log(), scope.scratch());
+        } catch (ClosedByInterruptException interrupted) {
+            throw interrupted;
+        } catch (OperatorException | IOException failed) {
+            notes.add(
+                    "The last %s may never have been committed, and cannot be compared with the backups: %s."
+                            .formatted(
+                                    Text.count(result.uncommittedEntries(), "request"),
+                                    Errors.toOperatorException(failed).problem()));
+            return false;
+        }
+    }
+
+    /// Deletes the copies.
+    @Override
+    public void close() throws IOException {
+        for (var directory : copies.keySet()) {
+            directory.close();
+            DurableFiles.deleteTree(directory.path());
+        }
+    }
+}

@@ -1,0 +1,189 @@
+package dev.quorate.app.rescue;
+
+import static dev.quorate.backup.inspect.ShellText.quoted;
+
+import dev.quorate.Text;
+import dev.quorate.app.ResultJson;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.restore.rebuild.RevisionBump;
+import dev.quorate.restore.rescue.read.DataDirectory;
+
+import tools.jackson.core.JacksonException;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// The shell lines that put a rescued file into service. No line deletes data.
+///
+/// @param quorate for a cluster that Quorate manages, or a kubeadm cluster that it has adopted
+/// @param kubeadm for root on each control plane node
+/// @param etcd for root on each node of an etcd that systemd runs
+public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<String> etcd) {
+
+    private static final String STOPPED = "/etc/kubernetes/manifests-stopped";
+
+    /// The names come from a damaged file, and are printed for root to run.
+    private static final String SAFE = "[A-Za-z0-9_.:/\\[\\]-]{1,300}";
+
+    private record Member(String id, String name, List<String> peerUrls) {}
+
+    static RescueProcedures of(
+            Path file, EtcdBinaries binaries, List<DataDirectory> directories, Instant now)
+            throws IOException {
+        var members = members(directories);
+        var tool =
+                quoted(binaries.directory().resolve(binaries.restoreTool().fileName()).toString());
+        var cluster =
+                members.size() > 1
+                        ? quoted(
+                                members.stream()
+                                        .flatMap(member ->
+                                                member.peerUrls.stream()
+                                                        .map(url -> member.name + "=" + url))
+                                        .collect(Collectors.joining(",")))
+                        : "\"$NAME=$PEER\"";
+        var bumps = binaries.version().hashesAtCompactRevision();
+        var install =
+                """
+                NOW=$(date +%%s)
+                { [ ! -e "$DATA/member/snap/db" ] || flock -w 60 "$DATA/member/snap/db" true; } &&
+                %s snapshot restore %s \\
+                    --data-dir "$DATA/restored-$NOW" --name "$NAME" --initial-advertise-peer-urls "$PEER" \\
+                    --initial-cluster %s \\
+                    --initial-cluster-token rescue-%d%s &&
+                chown -R --reference="$DATA" "$DATA/restored-$NOW" &&
+                { [ ! -e "$DATA/member" ] || mv -T "$DATA/member" "$DATA/member.before-$NOW"; } &&
+                mv -T "$DATA/restored-$NOW/member" "$DATA/member"
+                """
+                        .formatted(
+                                tool,
+                                quoted(file.toString()),
+                                cluster,
+                                now.getEpochSecond(),
+                                bumps
+                                        ? " --bump-revision %d --mark-compacted"
+                                                .formatted(RevisionBump.REVISIONS)
+                                        : "");
+        var nodes =
+                members.size() > 1
+                        ? "# Copy the file and %s to the same paths on all %s, and finish each step on all of them.\n"
+                                .formatted(
+                                        binaries.restoreTool().fileName(),
+                                        Text.count(members.size(), "node"))
+                        : members.isEmpty()
+                                ? "# The members are unknown, so this creates a cluster of one."
+                                        + " Stop any others, and add them again later.\n"
+                                : "";
+        var kubeadm =
+                """
+                %1$s# 1. Stop the control plane.
+                mkdir -p %2$s
+                for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do
+                    [ ! -e /etc/kubernetes/manifests/$pod.yaml ] || mv /etc/kubernetes/manifests/$pod.yaml %2$s/
+                done
+                while pidof kube-apiserver kube-controller-manager kube-scheduler >/dev/null; do sleep 1; done
+                # 2. Install the data.
+                flag() { sed -n "s/^ *- --$1=//p" %2$s/etcd.yaml; }
+                NAME=$(flag name) PEER=$(flag initial-advertise-peer-urls) DATA=$(flag data-dir)
+                %3$s# 3. Start the control plane. Then restart the kubelets of the other nodes.
+                mv %2$s/*.yaml /etc/kubernetes/manifests/ && systemctl restart kubelet
+                until kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /readyz; do sleep 5; done
+                """
+                        .formatted(nodes, STOPPED, install);
+        var etcd =
+                """
+                %s# 1. Stop etcd.
+                systemctl stop etcd
+                # 2. Install the data. %sDATA must be etcd's --data-dir, not a copy.
+                %s%s# 3. Start etcd%s.
+                systemctl start --no-block etcd
+                """
+                        .formatted(
+                                nodes,
+                                members.size() > 1 ? "Run only the NAME line of this node. " : "",
+                                variables(members, directories),
+                                install,
+                                bumps
+                                        ? ""
+                                        : ", and restart its clients: resumed watches could miss"
+                                                + " changes");
+        return new RescueProcedures(
+                List.of(
+                        "quorate restore run -c %s --from-file %s --in-place"
+                                .formatted(clusterName(members), quoted(file.toString()))),
+                kubeadm.lines().toList(),
+                etcd.lines().toList());
+    }
+
+    private static String variables(List<Member> members, List<DataDirectory> directories) {
+        var lines = new StringBuilder();
+        var fallback = new Member("", "default", List.of("http://localhost:2380"));
+        for (var member : members.isEmpty() ? List.of(fallback) : members) {
+            var own =
+                    directories.stream()
+                            .filter(each ->
+                                    Long.toHexString(each.log().memberId()).equals(member.id))
+                            .findFirst()
+                            .orElse(directories.getFirst());
+            lines.append(
+                    "NAME=%s PEER=%s DATA=%s\n"
+                            .formatted(
+                                    quoted(member.name),
+                                    quoted(String.join(",", member.peerUrls)),
+                                    quoted(own.dataDir().toString())));
+        }
+        return lines.toString();
+    }
+
+    /// Quorate names its members after their cluster.
+    private static String clusterName(List<Member> members) {
+        Set<String> names =
+                members.stream()
+                        .map(member ->
+                                member.name.matches(".+-\\d+")
+                                        ? member.name.replaceFirst("-\\d+$", "")
+                                        : "")
+                        .collect(Collectors.toSet());
+        return names.size() == 1 && !names.contains("")
+                ? quoted(names.iterator().next())
+                : "CLUSTER";
+    }
+
+    /// Returns the voters that the most recent directory knows, or none if one is unreadable.
+    private static List<Member> members(List<DataDirectory> directories) throws IOException {
+        var members = new ArrayList<Member>();
+        for (var directory : DataDirectory.mostRecentFirst(directories)) {
+            for (var stored : directory.members().entrySet()) {
+                try {
+                    var json = ResultJson.mapper().readTree(stored.getValue().text());
+                    var urls =
+                            json.path("peerURLs")
+                                    .valueStream()
+                                    .map(url -> url.asString(""))
+                                    .toList();
+                    var name = json.path("name").asString("");
+                    if (name.isEmpty() || json.path("isLearner").asBoolean(false)) {
+                        continue;
+                    }
+                    if (!name.matches(SAFE)
+                            || urls.isEmpty()
+                            || !urls.stream().allMatch(url -> url.matches(SAFE))) {
+                        return List.of();
+                    }
+                    members.add(new Member(stored.getKey(), name, urls));
+                } catch (JacksonException _) {
+                    return List.of();
+                }
+            }
+            if (!members.isEmpty()) {
+                break;
+            }
+        }
+        return members;
+    }
+}

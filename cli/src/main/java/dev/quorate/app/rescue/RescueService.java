@@ -1,0 +1,273 @@
+package dev.quorate.app.rescue;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.foreign.ForeignSnapshot;
+import dev.quorate.backup.foreign.TemporaryDirectory;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.InstalledRelease;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.rescue.Rescue;
+import dev.quorate.restore.rescue.RescueResult;
+import dev.quorate.restore.rescue.read.Damage;
+import dev.quorate.restore.rescue.read.DataDirectory;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/// Diagnoses the data directories of stopped members, and writes a snapshot file from them. It only
+/// reads them, and does not use the state directory.
+public final class RescueService implements Closeable {
+
+    private static final String UNCHANGED = "Nothing was changed.";
+
+    private final AppContext app;
+    private final List<DataDirectory> directories = new ArrayList<>();
+
+    /// The damage in all directories; none if etcd can read them.
+    public record Diagnosis(List<Damage> damage) {}
+
+    /// A rescued file.
+    ///
+    /// @param etcdVersion the release that replayed the log, and whose tool the procedures use
+    public record Rescued(
+            @JsonUnwrapped RescueResult result,
+            String file,
+            String etcdVersion,
+            List<Damage> damage,
+            RescueProcedures procedures) {}
+
+    private RescueService(AppContext app) {
+        this.app = app;
+    }
+
+    /// @throws OperatorException [Failure#BAD_INPUT] if a path is no data directory or is in use,
+    ///   or the directories are from different clusters
+    public static RescueService open(AppContext app, List<Path> paths, ProgressListener progress)
+            throws IOException {
+        var service = new RescueService(app);
+        try (var _ = progress.task("Reading the data directories")) {
+            for (var path : paths) {
+                service.add(DataDirectory.open(DataDirectory.containing(path).orElse(path)));
+            }
+            return service;
+        } catch (InternalError fault) {
+            service.close();
+            throw DataDirectory.unreadable(fault);
+        } catch (Throwable failed) {
+            service.close();
+            throw failed;
+        }
+    }
+
+    private void add(DataDirectory directory) throws IOException {
+        var others = List.copyOf(directories);
+        directories.add(directory);
+        for (var other : others) {
+            if (directory.foreignTo(other)) {
+                throw new OperatorException(
+                        Failure.BAD_INPUT,
+                        ErrorCode.DIFFERENT_CLUSTERS,
+                        "%s and %s belong to different clusters, or are from before and after a restore"
+                                .formatted(other.path(), directory.path()),
+                        UNCHANGED,
+                        "%s --dry-run\n%s --dry-run".formatted(command(other), command(directory)));
+            }
+        }
+    }
+
+    private static String command(DataDirectory directory) {
+        return "quorate dr rescue " + ShellText.quoted(directory.path().toString());
+    }
+
+    public Diagnosis diagnosis() {
+        return new Diagnosis(directories.stream().flatMap(each -> each.damage().stream()).toList());
+    }
+
+    /// Writes the file, which must not exist. Temporary files are kept next to it.
+    ///
+    /// @param version the etcd release that replays the log; empty for one of the data's version
+    /// @throws OperatorException [Failure#MISMATCH] if no key could be rescued
+    public Rescued rescue(
+            Path target,
+            boolean includeDoubtful,
+            Optional<EtcdVersion> version,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var file = target.toAbsolutePath().normalize();
+        requireWritable(file);
+        var minor = minor(version, progress);
+        var etcd =
+                version.isPresent()
+                        ? app.binaries(version.get(), progress)
+                        : binaries(minor, progress);
+        try (var work =
+                        new TemporaryDirectory(
+                                file.resolveSibling(".quorate-" + UUID.randomUUID()));
+                var _ = progress.interruptible(UNCHANGED)) {
+            var written = work.resolve("rescued.db", 0);
+            var result =
+                    run(
+                            new Rescue.Options(
+                                    minor, () -> etcd, includeDoubtful, Long.MAX_VALUE, work),
+                            written,
+                            progress);
+            if (result.empty()) {
+                long doubtful = result.doubtful().names().keyCount();
+                throw new OperatorException(
+                        Failure.MISMATCH,
+                        ErrorCode.NOTHING_RESCUED,
+                        doubtful > 0
+                                ? "found only " + Text.count(doubtful, "doubtful key")
+                                : "found no key that can be rescued",
+                        UNCHANGED,
+                        doubtful > 0
+                                ? "run the same command with --include-doubtful"
+                                : "add the data directories of other members to the command, or"
+                                        + " restore a backup");
+            }
+            DurableFiles.sync(written);
+            requireWritable(file);
+            DurableFiles.rename(written, file);
+            return new Rescued(
+                    result,
+                    file.toString(),
+                    etcd.version().toString(),
+                    diagnosis().damage(),
+                    RescueProcedures.of(file, etcd, directories, app.clock().instant()));
+        }
+    }
+
+    /// Writes the data to a temporary file for a restore, which needs a state that the cluster had.
+    public Path snapshot(TemporaryDirectory work, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var file = work.resolve("rescued.db", 0);
+        var minor = minor(Optional.empty(), progress);
+        var result =
+                run(
+                        new Rescue.Options(
+                                minor,
+                                () -> binaries(minor, progress),
+                                false,
+                                Long.MAX_VALUE,
+                                work),
+                        file,
+                        progress);
+        var directory = directories.getFirst();
+        var damage =
+                diagnosis().damage().stream()
+                        .map(Damage::description)
+                        .collect(Collectors.joining(" "));
+        if (!result.verdict().consistent() || result.empty()) {
+            throw new OperatorException(
+                    Failure.MISMATCH,
+                    ErrorCode.SNAPSHOT_CORRUPT,
+                    "the data in %s cannot be read exactly (verdict: %s)"
+                            .formatted(directory.path(), result.verdict().label()),
+                    (damage + " " + UNCHANGED).strip(),
+                    command(directory) + " --to-file rescued.db  # reports what is lost");
+        }
+        progress.note(
+                "Read %s: %s (verdict: %s)"
+                        .formatted(directory.path(), result.source(), result.verdict().label()));
+        if (!damage.isEmpty()) {
+            progress.note("warning: " + damage);
+        }
+        return file;
+    }
+
+    private RescueResult run(Rescue.Options options, Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var _ = progress.task("Replaying the log and verifying the result")) {
+            var result = Rescue.run(directories, options, file);
+            for (var directory : directories) {
+                directory.requireUnchanged();
+            }
+            return result;
+        }
+    }
+
+    private void requireWritable(Path file) throws IOException {
+        var parent = file.getParent();
+        if (parent == null || Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw badFile(ErrorCode.FILE_EXISTS, file + " already exists");
+        }
+        if (!Files.isDirectory(parent)) {
+            throw badFile(
+                    ErrorCode.FILE_NOT_FOUND, "the directory %s does not exist".formatted(parent));
+        }
+        for (var directory : directories) {
+            if (parent.toRealPath().startsWith(directory.path().toRealPath())) {
+                throw badFile(
+                        ErrorCode.DATA_IN_USE,
+                        "cannot write %s: it is inside the data directory".formatted(file));
+            }
+        }
+    }
+
+    private static OperatorException badFile(ErrorCode code, String problem) {
+        return new OperatorException(
+                Failure.BAD_INPUT, code, problem, UNCHANGED, "pass another path to --to-file");
+    }
+
+    private String minor(Optional<EtcdVersion> wanted, ProgressListener progress)
+            throws IOException {
+        var found = new ArrayList<String>();
+        for (var directory : directories) {
+            directory.version().ifPresent(found::add);
+        }
+        var minor = found.stream().max(Comparator.naturalOrder());
+        if (minor.isEmpty() && wanted.isEmpty()) {
+            progress.note(
+                    "warning: the data does not show its etcd version, so %s is assumed; set another with --etcd-version"
+                            .formatted(EtcdVersion.DEFAULT.line()));
+        }
+        var data = minor.flatMap(ForeignSnapshot::release);
+        if (wanted.isPresent()
+                && data.isPresent()
+                && !wanted.get().canStartOnDataFrom(data.get())) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.VERSION_SKEW,
+                    "etcd %s cannot read data of etcd %s".formatted(wanted.get(), minor.get()),
+                    UNCHANGED,
+                    "run the same command without --etcd-version");
+        }
+        return minor.orElse(wanted.orElse(EtcdVersion.DEFAULT).line());
+    }
+
+    /// Prefers any release on this machine, because it may be unable to download one.
+    private EtcdBinaries binaries(String minor, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var installed =
+                app.releases().list().stream()
+                        .map(InstalledRelease::version)
+                        .filter(version -> version.line().equals(minor))
+                        .filter(version -> version.runnable().equals(version))
+                        .findFirst();
+        return app.binaries(
+                installed.or(() -> ForeignSnapshot.release(minor)).orElseThrow(), progress);
+    }
+
+    @Override
+    public void close() {
+        directories.forEach(DataDirectory::close);
+    }
+}

@@ -1,0 +1,32 @@
+package dev.quorate.restore.rescue;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+
+import java.util.Locale;
+
+/// How far rescued data is known to equal the data before the damage, best first. A data directory
+/// stores no hash, so each verdict rests on evidence that `docs/guide/etcd-does-not-start.md`
+/// lists.
+public enum Verdict {
+    /// A whole database, or a log from the cluster's start, and then a log without a gap.
+    EXACT,
+    /// The same, but later writes may be missing.
+    EXACT_TO_REVISION,
+    /// Surviving pages cover all damage and the replay agrees with them. Keys from unreferenced
+    /// pages may have been deleted.
+    DOUBTFUL,
+    /// The replay agrees with the surviving pages, but some keys are or may be lost.
+    PARTIAL,
+    /// Keys may also be stale, and deleted keys may have returned.
+    UNPROVEN;
+
+    /// Returns whether the data is a state that the cluster really had.
+    public boolean consistent() {
+        return this == EXACT || this == EXACT_TO_REVISION;
+    }
+
+    @JsonValue
+    public String label() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}
