@@ -128,7 +128,7 @@ public record ForeignSnapshot(
                             ErrorCode.NOT_A_SNAPSHOT,
                             "%s is not an etcd snapshot: %s".formatted(file, finding.detail()),
                             UNCHANGED,
-                            formats);
+                            formats + rescue(file));
             case UNSUPPORTED ->
                     new OperatorException(
                             Failure.BAD_INPUT,
@@ -154,9 +154,21 @@ public record ForeignSnapshot(
                                                     place.formatted(finding.offset()),
                                                     finding.detail()),
                                     UNCHANGED,
-                                    "copy the file again from its source, or use another snapshot")
+                                    "copy the file again from its source, or use another snapshot"
+                                            + rescue(file))
                             .with("offset", finding.offset());
         };
+    }
+
+    /// Returns an additional line for the remedy if the file is in a member's data directory.
+    private static String rescue(Path file) {
+        var path = file.toAbsolutePath().normalize();
+        if (!path.endsWith("member/snap/db")) {
+            return "";
+        }
+        var directory = path.resolve("../../..").normalize();
+        return "\nquorate dr rescue %s --to-file rescued.db  # if there is no intact copy"
+                .formatted(ShellText.quoted(directory.toString()));
     }
 
     /// Returns the minor version of the etcd that wrote the file, such as `3.5`. The patch version
