@@ -3,6 +3,7 @@ package dev.quorate.backup.snapshot;
 import dev.quorate.backup.snapshot.bolt.BoltBuckets;
 import dev.quorate.backup.snapshot.bolt.BoltFile;
 import dev.quorate.backup.snapshot.bolt.BucketName;
+import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.OffHeapBitSet;
@@ -17,6 +18,8 @@ import dev.quorate.backup.snapshot.mvcc.RangeChecksum;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.util.ArrayList;
+import java.util.List;
 
 /// Reads all reachable pages in one pass, computing the checksums that need each byte only once.
 final class SnapshotScan {
@@ -28,8 +31,10 @@ final class SnapshotScan {
     private final SnapshotState state;
     private final KeyIndex index;
     private final HistoryCheck history;
+    private final RevisionCheck revisions;
     private final RangeChecksum status = new RangeChecksum();
     private final RangeChecksum keyBucket = new RangeChecksum();
+    private final List<Corruption> warnings = new ArrayList<>();
     private long lastMain;
     private long entries;
     private long totalEntries;
@@ -41,10 +46,12 @@ final class SnapshotScan {
             BoltBuckets contents,
             SnapshotState state,
             HistoryCheck history,
+            RevisionCheck revisions,
             KeyIndex index) {
         this.contents = contents;
         this.state = state;
         this.history = history;
+        this.revisions = revisions;
         this.index = index;
         this.bytes = bytes;
     }
@@ -62,6 +69,8 @@ final class SnapshotScan {
             }
         }
         contents.checkFreelist(reached, arena);
+        revisions.finish(reached).ifPresent(warnings::add);
+        warnings.addAll(history.warnings());
         // Without compaction, HashKV and the status hash cover the same bytes of this bucket.
         hashKv = keyBucket.value();
     }
@@ -108,7 +117,7 @@ final class SnapshotScan {
                 hashKv,
                 status.value(),
                 state,
-                history.warnings());
+                List.copyOf(warnings));
     }
 
     private long revision() {
@@ -120,6 +129,7 @@ final class SnapshotScan {
         while (entry.next()) {
             keyBucket.add(bytes, entry.dataOffset(), entry.dataEnd());
             history.add(index.batchPosition(), entry);
+            revisions.add(entry);
             index.record(entry);
             entries++;
             allowInterrupt(entries);
@@ -130,7 +140,7 @@ final class SnapshotScan {
         totalEntries += entries;
     }
 
-    private static void allowInterrupt(long entry) throws InterruptedException {
+    static void allowInterrupt(long entry) throws InterruptedException {
         if (entry % INTERRUPT_EVERY_ENTRIES == 0 && Thread.interrupted()) {
             throw new InterruptedException();
         }

@@ -70,8 +70,9 @@ final class SnapshotVerifier {
         try (var arena = Arena.ofConfined()) {
             var state = new StateReader(contents, arena).read();
             var history = new HistoryCheck(state.compactRevision());
+            var revisions = new RevisionCheck(contents, state, container.trailerPresent());
             try (var index = new KeyIndex(seed, history)) {
-                var pass = new SnapshotScan(bytes, contents, state, history, index);
+                var pass = new SnapshotScan(bytes, contents, state, history, revisions, index);
                 pass.read(arena);
                 pass.sumCompacted(new HashKvReader(new FileHistory(contents), seed), arena);
                 return pass;

@@ -8,7 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /// An in-memory snapshot file that tests can corrupt at chosen offsets.
 public final class SnapshotBytes {
@@ -93,6 +95,33 @@ public final class SnapshotBytes {
     /// Returns the offset of the root page of a bucket that is not inline.
     public int treeOffset(String name) {
         return (int) longAt(bucketOffset(name)) * pageBytes;
+    }
+
+    /// Returns the offsets of the leaves of a bucket that is not inline, in key order.
+    public List<Integer> leafOffsets(String name) {
+        return leavesBelow(treeOffset(name));
+    }
+
+    private List<Integer> leavesBelow(int page) {
+        if (bytes[page + 8] == 0x02) {
+            return List.of(page);
+        }
+        var leaves = new ArrayList<Integer>();
+        for (int i = 0; i < (buffer().getShort(page + 10) & 0xFFFF); i++) {
+            leaves.addAll(leavesBelow((int) longAt(page + 16 + 16 * i + 8) * pageBytes));
+        }
+        return leaves;
+    }
+
+    /// Overwrites the root page of the `key` bucket with another page, and corrects the page ID.
+    public SnapshotBytes collapseTo(int pageOffset) {
+        int root = treeOffset("key");
+        System.arraycopy(bytes, pageOffset, bytes, root, pageBytes);
+        return setLong(root, root / pageBytes);
+    }
+
+    public SnapshotBytes withoutTrailer() {
+        return resize(bytes.length - 32);
     }
 
     /// Recomputes the checksums of both meta pages.

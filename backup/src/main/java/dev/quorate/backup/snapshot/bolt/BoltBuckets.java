@@ -45,6 +45,19 @@ public final class BoltBuckets {
         return new TreeCursor(bytes, meta, reached, bucket);
     }
 
+    /// Opens a cursor at any page, even if no bucket refers to the page.
+    public TreeCursor subtree(OffHeapBitSet reached, long page) {
+        return tree(reached, new BucketHeader("", page, 0, 0, 0));
+    }
+
+    /// Returns whether a page below the high-water mark has the header of a leaf.
+    public boolean isLeaf(long page) {
+        long offset = page * meta.pageBytes();
+        return page >= PageLayout.FIRST_PAGE
+                && bytes.longAt(offset + PageLayout.PAGE_ID) == page
+                && bytes.unsignedShort(offset + PageLayout.PAGE_FLAGS) == PageLayout.FLAG_LEAF;
+    }
+
     /// Marks the freelist's own pages as visited, if there is a freelist.
     public void markFreelist(OffHeapBitSet reached) throws SnapshotException {
         if (meta.hasFreelist()) {

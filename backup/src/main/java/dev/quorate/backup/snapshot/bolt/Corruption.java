@@ -47,6 +47,8 @@ public record Corruption(Kind kind, long offset, String detail) {
         BUCKET_MISSING(Category.CORRUPT),
         REVISION_KEY_INVALID(Category.CORRUPT),
         REVISIONS_OUT_OF_ORDER(Category.CORRUPT),
+        /// The `key` bucket is a valid tree, but lacks revisions that no compaction removed.
+        REVISIONS_MISSING(Category.CORRUPT),
         KEY_VALUE_INVALID(Category.CORRUPT),
         RECORD_INVALID(Category.CORRUPT),
         /// A key's versions are inconsistent with each other. etcd still starts from such a file.

@@ -36,6 +36,14 @@ public final class OffHeapBitSet {
         return (word & bit) == 0;
     }
 
+    public long size() {
+        long size = 0;
+        for (long at = 0; at < words.byteSize(); at += Long.BYTES) {
+            size += Long.bitCount(words.get(ValueLayout.JAVA_LONG, at));
+        }
+        return size;
+    }
+
     public boolean isEmpty() {
         return empty;
     }
