@@ -31,21 +31,22 @@ final class Anchors {
     private final LongList indexes;
     private final LongList revisions;
 
-    /// For each position in the log, the number of earlier puts and deletes, and of revocations.
+    /// For each position in the log, the number of earlier requests that probably created a
+    /// revision, and of those that may have: revocations, and requests with an outdated guard.
     private final LongList writes;
 
-    private final LongList revocations;
+    private final LongList unlikely;
 
     Anchors(RaftLog log, List<Database> databases, Arena arena) throws IOException {
         this.log = log;
         indexes = new LongList(arena);
         revisions = new LongList(arena);
         writes = new LongList(arena);
-        revocations = new LongList(arena);
+        unlikely = new LongList(arena);
         // By position: a revision from a record, or the negative of one from a guard.
         var found = new LongList(arena);
         try (var puts = new LongTable()) {
-            readLog(puts, found);
+            readLog(puts, found, new LongList(arena));
             for (var database : databases) {
                 for (long page = 0; page < database.pages().pages(); page++) {
                     for (var record : database.leaf(page, 0)) {
@@ -60,17 +61,18 @@ final class Anchors {
         select(found);
     }
 
-    private void readLog(LongTable puts, LongList found) throws IOException {
+    /// @param earlier by position: the previous write of the same key
+    private void readLog(LongTable puts, LongList found, LongList earlier) throws IOException {
         writes.add(0);
-        revocations.add(0);
+        unlikely.add(0);
         try (var writers = new LongTable();
                 var expected = new LongTable()) {
             for (int at = 0; at < log.size(); at++) {
                 var request = log.get(at).request();
                 boolean revokes = request.kind() == Request.Kind.REVOKE;
-                writes.add(writes.get(at) + (request.writes() && !revokes ? 1 : 0));
-                revocations.add(revocations.get(at) + (revokes ? 1 : 0));
+
                 found.add(0);
+                earlier.add(NONE);
                 boolean stale = false;
                 for (var guard : request.guards()) {
                     long key = guard.key().hash(0);
@@ -83,19 +85,24 @@ final class Anchors {
                     if (revision <= expected.get(key, 0)) {
                         stale = true;
                     } else {
-                        long writer = writers.get(key, NONE);
-                        if (writer >= 0) {
+                        // Any write since the last guard may be the one that succeeded.
+                        for (long writer = writers.get(key, NONE);
+                                writer >= 0 && found.get((int) writer) == 0;
+                                writer = earlier.get((int) writer)) {
                             found.set((int) writer, -revision);
                         }
                         writers.put(key, NONE);
                         expected.put(key, revision);
                     }
                 }
+                writes.add(writes.get(at) + (request.writes() && !revokes && !stale ? 1 : 0));
+                unlikely.add(unlikely.get(at) + (revokes || stale ? 1 : 0));
                 for (var put : request.puts()) {
                     long key = put.key().hash(0);
                     long both = put.value().hash(key);
                     puts.put(both, puts.get(both, NONE) == NONE ? at : SEVERAL);
                     if (!stale) {
+                        earlier.set(at, writers.get(key, NONE));
                         writers.put(key, at);
                     }
                 }
@@ -105,30 +112,39 @@ final class Anchors {
 
     private void select(LongList found) {
         int previous = -1;
+        int accepted = -1;
         for (int at = 0; at < found.size(); at++) {
             if (found.get(at) == 0) {
                 continue;
             }
-            if (previous >= 0) {
-                long distance = Math.abs(found.get(at)) - Math.abs(found.get(previous));
-                long certain = writes.get(at) - writes.get(previous);
-                long possible = certain + revocations.get(at) - revocations.get(previous);
-                // Two records allow for failed requests between them. A guard may be wrong itself.
-                long least = found.get(at) > 0 && found.get(previous) > 0 ? 1 : certain;
-                if (distance >= least && distance <= possible) {
-                    add(previous, Math.abs(found.get(previous)));
-                    add(at, Math.abs(found.get(at)));
-                }
+            // A series begins with two records, or with two guards that fit exactly.
+            if (accepted >= 0 && fits(found, accepted, at, false)) {
+                accepted = add(at, found) ? at : accepted;
+            } else if (previous >= 0
+                    && fits(found, previous, at, found.get(at) < 0 || found.get(previous) < 0)) {
+                add(previous, found);
+                accepted = add(at, found) ? at : accepted;
             }
             previous = at;
         }
     }
 
-    private void add(int position, long revision) {
-        if (revisions.size() == 0 || revision > revisions.get(revisions.size() - 1)) {
-            indexes.add(log.get(position).index());
-            revisions.add(revision);
+    /// @param exactly whether the likely writes between the two must all have succeeded
+    private boolean fits(LongList found, int first, int second, boolean exactly) {
+        long distance = Math.abs(found.get(second)) - Math.abs(found.get(first));
+        long likely = writes.get(second) - writes.get(first);
+        return distance >= (exactly ? Math.max(1, likely) : 1)
+                && distance <= likely + unlikely.get(second) - unlikely.get(first);
+    }
+
+    private boolean add(int position, LongList found) {
+        long revision = Math.abs(found.get(position));
+        if (revisions.size() > 0 && revision <= revisions.get(revisions.size() - 1)) {
+            return false;
         }
+        indexes.add(log.get(position).index());
+        revisions.add(revision);
+        return true;
     }
 
     private Optional<Anchor> get(int at) {
@@ -153,18 +169,5 @@ final class Anchors {
     Stream<Anchor> between(long revision, long lastIndex) {
         return IntStream.range(revisions.countUpTo(revision), indexes.countUpTo(lastIndex))
                 .mapToObj(at -> get(at).orElseThrow());
-    }
-
-    /// Returns by how much the revisions between the anchors around an entry exceed the puts and
-    /// deletes there, or -1 without such anchors.
-    long surplus(long index) {
-        int next = indexes.countUpTo(index);
-        if (next == 0 || next == indexes.size()) {
-            return -1;
-        }
-        return revisions.get(next)
-                - revisions.get(next - 1)
-                - writes.get(log.countUpTo(indexes.get(next) - 1))
-                + writes.get(log.countUpTo(indexes.get(next - 1) - 1));
     }
 }

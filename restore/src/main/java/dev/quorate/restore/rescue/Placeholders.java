@@ -11,19 +11,26 @@ import dev.quorate.restore.rescue.read.Message;
 import dev.quorate.restore.rescue.read.RaftLog;
 import dev.quorate.restore.rescue.read.Request;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.HashSet;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.function.LongPredicate;
 
-/// Stand-ins for the keys and leases that later requests expect and an incomplete base lacks.
+/// Stand-ins for the keys and leases that later requests depend on and an incomplete base lacks.
 ///
-/// One request that fails only in the replay shifts all later revisions, so that every later guard
-/// fails too. The stand-ins are guesses, which [ReplayCheck] tests.
-final class Placeholders {
+/// One request with another outcome shifts all later revisions, so that every later guard fails.
+/// The revisions between two anchors show how many of the requests on lacking keys succeeded, and
+/// the stand-ins make that many succeed. Counting the other requests is only an estimate: etcd
+/// applies them, and [ReplayCheck] tests the result.
+final class Placeholders implements AutoCloseable {
 
     /// The value of every placeholder, and the start of the key that stands for a lease's keys.
     static final String MARK = "\377\377quorate placeholder ";
@@ -33,52 +40,82 @@ final class Placeholders {
     /// Sorts placeholders after the real records of their revision.
     private static final long FIRST_SUB = 1L << 40;
 
-    /// @param expected the lowest revision of a record that makes the placeholder unnecessary
-    private record Placeholder(
-            Bytes key, long expected, long revision, long created, long version, long lease) {}
+    private static final long UNKNOWN = -1;
+    private static final long DOUBTFUL = -2;
+    private static final long REVOKED = Long.MIN_VALUE / 2;
 
-    private final Map<Long, Placeholder> byKey = new HashMap<>();
-    private final NavigableSet<Long> leases = Contents.noLeases();
-    private final PriorityQueue<Placeholder> unwritten =
+    /// @param version 0 for a tombstone
+    private record Placeholder(Bytes key, long revision, long version, long lease) {}
+
+    /// A request whose outcome depends on what the base lacks, and what gives it each outcome.
+    private record Guess(Bytes key, @Nullable Placeholder succeeds, @Nullable Placeholder fails) {}
+
+    /// By key: the highest revision before the anchor that a guard expects, or 0.
+    private final LongTable expected = new LongTable();
+
+    /// The keys with a guard that expects a later revision, so that a write has succeeded.
+    private final LongTable written = new LongTable();
+
+    /// By key: the revision that the next guard must reach, or 0 if the key is deleted.
+    private final LongTable revisions = new LongTable();
+
+    private final LongTable leaseOfKey = new LongTable();
+    private final LongTable keysOfLease = new LongTable();
+
+    private final List<Guess> guesses = new ArrayList<>();
+    private final List<Placeholder> leaseKeys = new ArrayList<>();
+    private final PriorityQueue<Placeholder> chosen =
             new PriorityQueue<>(
                     Comparator.comparingLong(Placeholder::revision)
                             .thenComparing(Placeholder::key));
+    private final NavigableSet<Long> leases = Contents.noLeases();
+    private final Set<Long> unproven = new HashSet<>();
+    private final RaftLog log;
+    private final Anchor anchor;
     private final long before;
-    private long written;
+    private boolean failures;
+    private long sub = FIRST_SUB;
 
-    /// @param lost whether the base may lack a record at a revision
-    /// @param leasesLost whether the base has no `lease` bucket
-    Placeholders(
-            RaftLog log, Anchor anchor, Anchors anchors, LongPredicate lost, boolean leasesLost)
-            throws IOException {
+    Placeholders(RaftLog log, Anchor anchor) throws IOException {
+        this.log = log;
+        this.anchor = anchor;
         before = anchor.revision() - 1;
-        try (var keys = new LongTable();
-                var knownLeases = new LongTable()) {
-            for (int at = 0; at < log.size() && byKey.size() + leases.size() < COUNT_MAX; at++) {
-                var entry = log.get(at);
-                var request = entry.request();
-                boolean replayed = entry.index() >= anchor.index();
-                long lease = request.number();
-                if (request.kind() == (replayed ? Request.Kind.GRANT : Request.Kind.REVOKE)) {
-                    knownLeases.put(hash(lease), 1);
-                } else if (request.kind() == Request.Kind.REVOKE
-                        && knownLeases.get(hash(lease), 0) == 0) {
-                    knownLeases.put(hash(lease), 1);
-                    leases.add(lease);
-                    // A revocation creates a revision only if the lease has keys.
-                    if (anchors.surplus(entry.index()) > 0) {
-                        var key = Bytes.of((MARK + lease).getBytes(ISO_8859_1));
-                        add(new Placeholder(key, 0, before, before, 1, lease));
-                    }
-                } else if (replayed) {
-                    read(request, keys, lost, anchors.surplus(entry.index()) >= 0);
-                    request.puts().stream()
-                            .map(Request.Put::lease)
-                            .filter(id -> leasesLost && id != 0)
-                            .filter(id -> knownLeases.get(hash(id), 0) == 0)
-                            .forEach(leases::add);
+        for (int at = log.countUpTo(anchor.index() - 1); at < log.size(); at++) {
+            var request = log.get(at).request();
+            for (var guard : request.guards()) {
+                long key = guard.key().hash(0);
+                long revision = guard.target() == Request.Target.VERSION ? 0 : guard.expected();
+                if (revision > before) {
+                    written.put(key, 1);
                 }
+                // No key has revision 1.
+                boolean lacking = revision > 1 && written.get(key, 0) == 0;
+                expected.put(key, Math.max(expected.get(key, 0), lacking ? revision : 0));
             }
+            for (var delete : request.deletes()) {
+                expected.put(delete.key().hash(0), expected.get(delete.key().hash(0), 0));
+            }
+        }
+    }
+
+    /// Takes note of the next record of the base. A doubtful one does not decide whether a create
+    /// or a delete finds its key.
+    void found(KeyRecord record, boolean certain) throws IOException {
+        long key = record.key().hash(0);
+        long wanted = expected.get(key, Long.MAX_VALUE);
+        if (record.main() >= wanted) {
+            revisions.put(
+                    key, record.tombstone() ? 0 : certain || wanted > 0 ? record.main() : DOUBTFUL);
+        }
+        attach(key, record.lease());
+    }
+
+    private void attach(long key, long lease) throws IOException {
+        long old = leaseOfKey.get(key, 0);
+        if (old != lease) {
+            keysOfLease.put(hash(old), keysOfLease.get(hash(old), 0) - 1);
+            keysOfLease.put(hash(lease), keysOfLease.get(hash(lease), 0) + 1);
+            leaseOfKey.put(key, lease);
         }
     }
 
@@ -86,75 +123,183 @@ final class Placeholders {
         return Bytes.EMPTY.hash(lease);
     }
 
-    /// @param seen the keys that earlier requests have mentioned
-    /// @param succeeded whether the anchors show that the request created a revision
-    private void read(Request request, LongTable seen, LongPredicate lost, boolean succeeded)
-            throws IOException {
-        for (var guard : request.guards()) {
-            var key = guard.key();
-            long number = guard.expected();
-            boolean first = seen.get(key.hash(0), 0) == 0;
-            if (guard.target() == Request.Target.VERSION) {
-                if (first && number > 0 && number <= before) {
-                    add(new Placeholder(key, 0, before, 1, number, 0));
+    /// Chooses the placeholders, after [#found] has seen the whole base.
+    ///
+    /// @param lost whether the base may lack a record at a revision
+    /// @param leasesLost whether the base has no `lease` bucket
+    void choose(Anchors anchors, LongPredicate lost, boolean leasesLost) throws IOException {
+        long revision = anchor.revision();
+        try (var known = new LongTable()) {
+            for (int at = 0;
+                    at < log.size()
+                            && chosen.size() + leases.size() + guesses.size() + unproven.size()
+                                    < COUNT_MAX;
+                    at++) {
+                var entry = log.get(at);
+                var request = entry.request();
+                long lease = request.number();
+                boolean replayed = entry.index() >= anchor.index();
+                if (request.kind() == (replayed ? Request.Kind.GRANT : Request.Kind.REVOKE)) {
+                    known.put(hash(lease), 1);
                 }
-            } else if (number > 0 && number <= before && lost.test(number)) {
-                add(new Placeholder(key, number, number, number, 1, 0));
+                if (!replayed || !request.writes()) {
+                    continue;
+                }
+                var own =
+                        anchors.firstAfter(entry.index() - 1)
+                                .filter(next -> next.index() == entry.index());
+                if (own.isPresent()) {
+                    settle(own.get().revision() - revision, true);
+                    revision = own.get().revision();
+                }
+                if (request.kind() == Request.Kind.REVOKE) {
+                    // A revocation creates a revision only if the lease has keys.
+                    boolean hasKeys = keysOfLease.get(hash(lease), 0) > 0;
+                    if (known.get(hash(lease), 0) == 0 && leases.add(lease) && !hasKeys) {
+                        var key = Bytes.of((MARK + lease).getBytes(ISO_8859_1));
+                        leaseKeys.add(new Placeholder(key, before, 1, lease));
+                    }
+                    revision += hasKeys ? 1 : 0;
+                    keysOfLease.put(hash(lease), REVOKED);
+                    continue;
+                }
+                revision += counts(request, own.isPresent(), lost) ? 1 : 0;
+                request.puts().stream()
+                        .map(Request.Put::lease)
+                        .filter(id -> leasesLost && id != 0 && known.get(hash(id), 0) == 0)
+                        .forEach(leases::add);
             }
-            seen.put(key.hash(0), 1);
+        }
+        settle(guesses.size(), false);
+    }
+
+    /// Returns whether a put, delete or transaction creates a revision, unless that is a guess.
+    private boolean counts(Request request, boolean succeeded, LongPredicate lost)
+            throws IOException {
+        boolean guarded = request.guards().size() == 1;
+        boolean certain = true;
+        long reached = before + 1;
+        if (guarded
+                || (request.puts().isEmpty() && request.deletes().getFirst().end().length() == 0)) {
+            var guard = guarded ? request.guards().getFirst() : null;
+            var name = guard != null ? guard.key() : request.deletes().getFirst().key();
+            long key = name.hash(0);
+            long number = guard != null ? guard.expected() : before;
+            boolean exact = guard != null && guard.target() == Request.Target.MOD_REVISION;
+            boolean version = guard != null && guard.target() == Request.Target.VERSION;
+            long current =
+                    keysOfLease.get(hash(leaseOfKey.get(key, 0)), 0) < REVOKED / 2
+                            ? 0
+                            : revisions.get(key, UNKNOWN);
+            if (current < 0
+                    && number >= 0
+                    && number <= before
+                    && (version || number == expected.get(key, 0) || guard == null)
+                    && (number == 0 || !exact || lost.test(number))) {
+                // The estimates assume that the key gets the request's lease either way.
+                long lease = request.puts().isEmpty() ? 0 : request.puts().getFirst().lease();
+                var other = new Placeholder(name, before, version ? number + 1 : 1, lease);
+                var match =
+                        version
+                                ? new Placeholder(name, before, number, 0)
+                                : new Placeholder(name, number, 1, 0);
+                var absent = current == DOUBTFUL ? new Placeholder(name, before, 0, 0) : null;
+                var guess =
+                        number == 0
+                                ? new Guess(name, absent, current == DOUBTFUL ? null : other)
+                                : new Guess(name, match, number == before ? absent : other);
+                certain = succeeded || written.get(key, 0) > 0;
+                if (certain) {
+                    add(guess.succeeds());
+                } else {
+                    // If a delete is wrongly made to fail, the next create of its key fails too.
+                    guesses.add(request.puts().isEmpty() ? 0 : guesses.size(), guess);
+                }
+            } else if (current < 0) {
+                // An outdated guard. The one with the right revision follows.
+                return succeeded;
+            } else if (!succeeded
+                    && ((number == 0) != (current == 0) || (exact && number < current))) {
+                return false;
+            }
+            reached = Math.max(reached, exact ? number + 1 : 0);
         }
         for (var delete : request.deletes()) {
-            if (succeeded && delete.end().length() == 0 && seen.get(delete.key().hash(0), 0) == 0) {
-                add(new Placeholder(delete.key(), 0, before, before, 1, 0));
-            }
-            seen.put(delete.key().hash(0), 1);
+            revisions.put(delete.key().hash(0), 0);
+            attach(delete.key().hash(0), 0);
         }
         for (var put : request.puts()) {
-            seen.put(put.key().hash(0), 1);
+            revisions.put(put.key().hash(0), reached);
+            attach(put.key().hash(0), put.lease());
+        }
+        return certain;
+    }
+
+    /// Lets a number of the open guesses succeed. Keys are more likely to explain a revision than
+    /// leases, many of which expire without keys.
+    ///
+    /// @param counted whether an anchor has given the number
+    private void settle(long successes, boolean counted) {
+        boolean decided =
+                counted && (successes <= 0 || successes >= guesses.size() + leaseKeys.size());
+        failures |= successes < guesses.size();
+        for (int i = 0; i < guesses.size(); i++) {
+            add(i < successes ? guesses.get(i).succeeds() : guesses.get(i).fails());
+            if (!decided) {
+                unproven.add(guesses.get(i).key().hash(0));
+            }
+        }
+        leaseKeys.stream().limit(Math.max(0, successes - guesses.size())).forEach(this::add);
+        guesses.clear();
+        leaseKeys.clear();
+    }
+
+    private void add(@Nullable Placeholder next) {
+        if (next != null
+                && next.key().length() > 0
+                && next.key().length() < 1 << 20
+                && before > 0) {
+            chosen.add(next);
+            if (next.lease() != 0) {
+                leases.add(next.lease());
+            }
         }
     }
 
-    /// A lower expected revision is that of a client with an outdated copy.
-    private void add(Placeholder next) {
-        if (next.key().length() > 0 && next.key().length() < 1 << 20 && before > 0) {
-            byKey.merge(
-                    next.key().hash(0),
-                    next,
-                    (old, _) -> old.expected() >= next.expected() ? old : next);
-        }
+    /// Returns the hashes of the keys whose value depends on an unproven guess. If no guess is
+    /// known to have failed, all are taken to have succeeded.
+    Set<Long> doubtful() {
+        return failures ? unproven : Set.of();
     }
 
-    /// Drops the placeholder that a record of the base makes unnecessary.
-    void found(KeyRecord record) {
-        byKey.computeIfPresent(
-                record.key().hash(0), (_, old) -> record.main() >= old.expected() ? null : old);
-    }
-
-    /// Writes the remaining placeholders below a revision, and returns their number. Call this
-    /// after [#found] has seen the whole base.
+    /// Writes the remaining placeholders below a revision, and returns their number.
     int writeBelow(long revision, TreeWriter out) throws IOException {
-        if (!byKey.isEmpty()) {
-            unwritten.addAll(byKey.values());
-            byKey.clear();
-        }
         int count = 0;
-        for (; !unwritten.isEmpty() && unwritten.element().revision() < revision; count++) {
-            var next = unwritten.remove();
-            out.add(
-                    KeyRecord.name(next.revision(), FIRST_SUB + written++),
-                    new Message.Writer()
-                            .bytes(1, next.key().copy(Integer.MAX_VALUE))
-                            .number(2, next.created())
-                            .number(3, next.revision())
-                            .number(4, next.version())
-                            .bytes(5, MARK.getBytes(ISO_8859_1))
-                            .number(6, next.lease())
-                            .toArray());
+        for (; !chosen.isEmpty() && chosen.element().revision() < revision; count++) {
+            var next = chosen.remove();
+            var name = KeyRecord.name(next.revision(), sub++);
+            var fields = new Message.Writer().bytes(1, next.key().copy(Integer.MAX_VALUE));
+            if (next.version() == 0) {
+                name = ByteBuffer.allocate(name.length + 1).put(name).put((byte) 't').array();
+            } else {
+                fields.number(2, next.revision())
+                        .number(3, next.revision())
+                        .number(4, next.version())
+                        .bytes(5, MARK.getBytes(ISO_8859_1))
+                        .number(6, next.lease());
+            }
+            out.add(name, fields.toArray());
         }
         return count;
     }
 
     NavigableSet<Long> leases() {
         return leases;
+    }
+
+    /// Frees the tables. The chosen placeholders remain.
+    @Override
+    public void close() {
+        List.of(expected, written, revisions, leaseOfKey, keysOfLease).forEach(LongTable::close);
     }
 }

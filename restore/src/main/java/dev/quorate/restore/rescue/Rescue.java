@@ -16,6 +16,7 @@ import dev.quorate.restore.rescue.Anchors.Anchor;
 import dev.quorate.restore.rescue.RescueResult.Doubtful;
 import dev.quorate.restore.rescue.RescueResult.Lost;
 import dev.quorate.restore.rescue.RescueResult.NameList;
+import dev.quorate.restore.rescue.read.Bytes;
 import dev.quorate.restore.rescue.read.DataDirectory;
 import dev.quorate.restore.rescue.read.Database;
 import dev.quorate.restore.rescue.read.RaftLog;
@@ -307,7 +308,10 @@ public final class Rescue {
                                 }
                                 return false;
                             }
-                            if (entry.version() > 0 && base.doubtful().get((int) position)) {
+                            if (entry.version() > 0
+                                    && (base.doubtful().get((int) position)
+                                            || base.guessed()
+                                                    .contains(Bytes.of(entry.key()).hash(0)))) {
                                 doubtful.add(entry.key());
                                 return options.includeDoubtful();
                             }

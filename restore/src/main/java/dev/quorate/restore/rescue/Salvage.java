@@ -32,6 +32,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// Builds the base of a replay if no tree is whole.
@@ -59,7 +60,8 @@ final class Salvage {
     ///
     /// @param revision the store's revision
     /// @param doubtful the positions of the doubtful records, from 1
-    record Base(Contents contents, long revision, BitSet doubtful) {}
+    /// @param guessed the hashes of the keys whose last write may have failed
+    record Base(Contents contents, long revision, BitSet doubtful, Set<Long> guessed) {}
 
     /// @param plausible the trees that the log does not contradict
     Salvage(List<Tree> plausible, List<Database> databases, RaftLog log, Arena arena)
@@ -187,14 +189,14 @@ final class Salvage {
     Base base(Anchor anchor) throws IOException {
         long revision = anchor.revision() - 1;
         var end = KeyRecord.name(anchor.revision(), 0);
-        var placeholders =
-                new Placeholders(
-                        log,
-                        anchor,
-                        anchors,
-                        expected -> revision < compacted || overlapsHole(expected, expected),
-                        !sources.containsKey(LEASE));
-        records(end, (record, _) -> placeholders.found(record));
+        var placeholders = new Placeholders(log, anchor);
+        try (placeholders) {
+            records(end, placeholders::found);
+            placeholders.choose(
+                    anchors,
+                    expected -> revision < compacted || overlapsHole(expected, expected),
+                    !sources.containsKey(LEASE));
+        }
         var buckets = new HashMap<>(sources);
         if (buckets.containsKey(ALARM)
                 && lastEntry(Request.Kind.ALARM, buckets.get(ALARM).index()) >= anchor.index()) {
@@ -209,7 +211,8 @@ final class Salvage {
                         buckets,
                         placeholders.leases()),
                 revision,
-                doubtful);
+                doubtful,
+                placeholders.doubtful());
     }
 
     private void write(byte[] end, Placeholders placeholders, BitSet doubtful, TreeWriter out)
