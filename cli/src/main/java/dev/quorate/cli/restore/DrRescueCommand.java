@@ -150,7 +150,9 @@ public final class DrRescueCommand extends BaseCommand {
                             case EXACT_TO_REVISION ->
                                     "the file is the true state at revision %d, and later writes may be lost"
                                             .formatted(result.revision());
-                            case DOUBTFUL -> "no key seems to be lost, but there is no proof";
+                            case DOUBTFUL ->
+                                    "surviving pages cover the damage, but the result cannot be"
+                                            + " verified";
                             case PARTIAL -> "some keys are or may be lost";
                             case UNPROVEN ->
                                     "keys may be lost or stale, and deleted keys may have returned";

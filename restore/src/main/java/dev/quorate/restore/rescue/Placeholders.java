@@ -63,7 +63,10 @@ final class Placeholders implements AutoCloseable {
     private final LongTable keysOfLease = new LongTable();
 
     private final List<Guess> guesses = new ArrayList<>();
-    private final List<Placeholder> leaseKeys = new ArrayList<>();
+
+    /// What would make a revocation, or a delete without a guard, create a revision.
+    private final List<Placeholder> unlikely = new ArrayList<>();
+
     private final PriorityQueue<Placeholder> chosen =
             new PriorityQueue<>(
                     Comparator.comparingLong(Placeholder::revision)
@@ -99,7 +102,7 @@ final class Placeholders implements AutoCloseable {
     }
 
     /// Takes note of the next record of the base. A doubtful one does not decide whether a create
-    /// or a delete finds its key.
+    /// succeeds.
     void found(KeyRecord record, boolean certain) throws IOException {
         long key = record.key().hash(0);
         long wanted = expected.get(key, Long.MAX_VALUE);
@@ -132,7 +135,11 @@ final class Placeholders implements AutoCloseable {
         try (var known = new LongTable()) {
             for (int at = 0;
                     at < log.size()
-                            && chosen.size() + leases.size() + guesses.size() + unproven.size()
+                            && chosen.size()
+                                            + leases.size()
+                                            + unlikely.size()
+                                            + guesses.size()
+                                            + unproven.size()
                                     < COUNT_MAX;
                     at++) {
                 var entry = log.get(at);
@@ -157,7 +164,7 @@ final class Placeholders implements AutoCloseable {
                     boolean hasKeys = keysOfLease.get(hash(lease), 0) > 0;
                     if (known.get(hash(lease), 0) == 0 && leases.add(lease) && !hasKeys) {
                         var key = Bytes.of((MARK + lease).getBytes(ISO_8859_1));
-                        leaseKeys.add(new Placeholder(key, before, 1, lease));
+                        unlikely.add(new Placeholder(key, before, 1, lease));
                     }
                     revision += hasKeys ? 1 : 0;
                     keysOfLease.put(hash(lease), REVOKED);
@@ -176,53 +183,29 @@ final class Placeholders implements AutoCloseable {
     /// Returns whether a put, delete or transaction creates a revision, unless that is a guess.
     private boolean counts(Request request, boolean succeeded, LongPredicate lost)
             throws IOException {
-        boolean guarded = request.guards().size() == 1;
-        boolean certain = true;
+        boolean counts = true;
         long reached = before + 1;
-        if (guarded
-                || (request.puts().isEmpty() && request.deletes().getFirst().end().length() == 0)) {
-            var guard = guarded ? request.guards().getFirst() : null;
-            var name = guard != null ? guard.key() : request.deletes().getFirst().key();
-            long key = name.hash(0);
-            long number = guard != null ? guard.expected() : before;
-            boolean exact = guard != null && guard.target() == Request.Target.MOD_REVISION;
-            boolean version = guard != null && guard.target() == Request.Target.VERSION;
-            long current =
-                    keysOfLease.get(hash(leaseOfKey.get(key, 0)), 0) < REVOKED / 2
-                            ? 0
-                            : revisions.get(key, UNKNOWN);
-            if (current < 0
-                    && number >= 0
-                    && number <= before
-                    && (version || number == expected.get(key, 0) || guard == null)
-                    && (number == 0 || !exact || lost.test(number))) {
-                // The estimates assume that the key gets the request's lease either way.
-                long lease = request.puts().isEmpty() ? 0 : request.puts().getFirst().lease();
-                var other = new Placeholder(name, before, version ? number + 1 : 1, lease);
-                var match =
-                        version
-                                ? new Placeholder(name, before, number, 0)
-                                : new Placeholder(name, number, 1, 0);
-                var absent = current == DOUBTFUL ? new Placeholder(name, before, 0, 0) : null;
-                var guess =
-                        number == 0
-                                ? new Guess(name, absent, current == DOUBTFUL ? null : other)
-                                : new Guess(name, match, number == before ? absent : other);
-                certain = succeeded || written.get(key, 0) > 0;
-                if (certain) {
-                    add(guess.succeeds());
-                } else {
-                    // If a delete is wrongly made to fail, the next create of its key fails too.
-                    guesses.add(request.puts().isEmpty() ? 0 : guesses.size(), guess);
-                }
-            } else if (current < 0) {
-                // An outdated guard. The one with the right revision follows.
-                return succeeded;
+        if (request.guards().size() == 1) {
+            var guard = request.guards().getFirst();
+            long number = guard.expected();
+            long current = current(guard.key());
+            boolean exact = guard.target() == Request.Target.MOD_REVISION;
+            if (current < 0 && lacks(guard, lost)) {
+                counts = succeeded || written.get(guard.key().hash(0), 0) > 0;
+                guess(request, guard, counts);
             } else if (!succeeded
-                    && ((number == 0) != (current == 0) || (exact && number < current))) {
+                    && (current < 0
+                            || (number == 0) != (current == 0)
+                            || (exact && number < current))) {
                 return false;
             }
             reached = Math.max(reached, exact ? number + 1 : 0);
+        } else if (request.puts().isEmpty() && request.deletes().getFirst().end().length() == 0) {
+            var key = request.deletes().getFirst().key();
+            counts = current(key) > 0 || current(key) == DOUBTFUL;
+            if (current(key) == UNKNOWN) {
+                unlikely.add(new Placeholder(key, before, 1, 0));
+            }
         }
         for (var delete : request.deletes()) {
             revisions.put(delete.key().hash(0), 0);
@@ -232,16 +215,52 @@ final class Placeholders implements AutoCloseable {
             revisions.put(put.key().hash(0), reached);
             attach(put.key().hash(0), put.lease());
         }
-        return certain;
+        return counts;
     }
 
-    /// Lets a number of the open guesses succeed. Keys are more likely to explain a revision than
-    /// leases, many of which expire without keys.
+    private long current(Bytes key) {
+        boolean revoked = keysOfLease.get(hash(leaseOfKey.get(key.hash(0), 0)), 0) < REVOKED / 2;
+        return revoked ? 0 : revisions.get(key.hash(0), UNKNOWN);
+    }
+
+    /// Returns whether a guard may be right about a key that the base lacks. A guard below the
+    /// highest for its key is from a client with an outdated copy.
+    private boolean lacks(Request.Guard guard, LongPredicate lost) {
+        long number = guard.expected();
+        return guard.target() == Request.Target.VERSION
+                ? number >= 0 && number <= before
+                : number == expected.get(guard.key().hash(0), 0)
+                        && (number == 0 || lost.test(number));
+    }
+
+    private void guess(Request request, Request.Guard guard, boolean succeeded) {
+        var key = guard.key();
+        long number = guard.expected();
+        boolean version = guard.target() == Request.Target.VERSION;
+        // The estimates assume that the key gets the request's lease either way.
+        long lease = request.puts().isEmpty() ? 0 : request.puts().getFirst().lease();
+        var other = new Placeholder(key, before, version ? number + 1 : 1, lease);
+        var match = new Placeholder(key, version ? before : number, version ? number : 1, 0);
+        var guess =
+                number > 0
+                        ? new Guess(key, match, number == before ? null : other)
+                        : current(key) == DOUBTFUL
+                                ? new Guess(key, new Placeholder(key, before, 0, 0), null)
+                                : new Guess(key, null, other);
+        if (succeeded) {
+            add(guess.succeeds());
+        } else {
+            // If a delete is wrongly made to fail, the next create of its key fails too.
+            guesses.add(request.puts().isEmpty() ? 0 : guesses.size(), guess);
+        }
+    }
+
+    /// Lets a number of the open guesses succeed, and then the unlikely requests.
     ///
     /// @param counted whether an anchor has given the number
     private void settle(long successes, boolean counted) {
         boolean decided =
-                counted && (successes <= 0 || successes >= guesses.size() + leaseKeys.size());
+                counted && (successes <= 0 || successes >= guesses.size() + unlikely.size());
         failures |= successes < guesses.size();
         for (int i = 0; i < guesses.size(); i++) {
             add(i < successes ? guesses.get(i).succeeds() : guesses.get(i).fails());
@@ -249,9 +268,9 @@ final class Placeholders implements AutoCloseable {
                 unproven.add(guesses.get(i).key().hash(0));
             }
         }
-        leaseKeys.stream().limit(Math.max(0, successes - guesses.size())).forEach(this::add);
+        unlikely.stream().limit(Math.max(0, successes - guesses.size())).forEach(this::add);
         guesses.clear();
-        leaseKeys.clear();
+        unlikely.clear();
     }
 
     private void add(@Nullable Placeholder next) {

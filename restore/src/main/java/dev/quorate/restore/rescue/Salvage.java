@@ -143,10 +143,7 @@ final class Salvage {
         var target =
                 late().or(() -> anchors.lastUpTo(REVISION_MAX))
                         .or(() -> treeAnchors.reversed().stream().findFirst());
-        long start = target.map(Anchor::index).orElse(0L);
-        while (log.find(start - 1).isPresent()) {
-            start--;
-        }
+        long start = log.runStart(target.map(Anchor::index).orElse(0L));
         var first = anchors.firstAfter(start - 1).filter(anchor -> before(anchor, target));
         return first.flatMap(anchor ->
                         anchors.lastUpTo(Math.max(anchor.revision(), holeFrom(anchor.revision()))))

@@ -247,6 +247,15 @@ public final class RaftLog {
         return reach;
     }
 
+    /// Returns the first index that precedes an index without a gap, or else that index.
+    public long runStart(long index) {
+        long start = index;
+        for (int at = countUpTo(index - 1) - 1; at >= 0 && indexes.get(at) == start - 1; at--) {
+            start--;
+        }
+        return start;
+    }
+
     /// Returns whether the log has every write of its cluster up to the first gap. The log of a
     /// restored cluster also starts at index 1, but lacks the restored keys.
     public boolean fromStart() {
