@@ -14,6 +14,7 @@ import dev.quorate.manager.etcd.proto.TxnRequest;
 import dev.quorate.manager.etcd.proto.WatchCreateRequest;
 import dev.quorate.manager.etcd.proto.WatchRequest;
 import dev.quorate.manager.etcd.proto.WatchResponse;
+import dev.quorate.tests.fixture.PlainMember;
 
 import io.etcd.jetcd.api.LeaseGrantRequest;
 import io.etcd.jetcd.api.LeaseRevokeRequest;

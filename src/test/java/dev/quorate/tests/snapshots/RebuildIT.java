@@ -12,6 +12,7 @@ import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.manager.etcd.proto.KeyValue;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
+import dev.quorate.tests.fixture.PlainMember;
 import dev.quorate.tests.snapshots.LiveHistory.Keyspace;
 
 import io.etcd.jetcd.api.LeaseTimeToLiveRequest;
