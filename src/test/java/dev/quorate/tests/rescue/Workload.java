@@ -1,0 +1,14 @@
+package dev.quorate.tests.rescue;
+
+/// The history of a [KilledCluster].
+enum Workload {
+    /// Mixed transactions, range deletes and leases. The log reaches back to the first write.
+    YOUNG,
+    /// Guarded writes as in Kubernetes. The oldest log file is purged, and over 2,500 keys are
+    /// older than the log.
+    AGED,
+    /// Like [#AGED], and defragmented shortly before the end, so that few stale pages remain.
+    DEFRAG,
+    /// The requests of [#YOUNG], with the oldest log file purged.
+    MIXED
+}
