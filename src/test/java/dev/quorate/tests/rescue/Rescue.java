@@ -154,9 +154,23 @@ record Rescue(List<DamagedDirectory> inputs, CommandRun run, ServedState served)
     }
 
     void expectNone(String what, List<String> keys) {
-        assertThat(keys.stream().limit(10))
+        assertThat(keys.stream().limit(10).map(this::describe))
                 .as("%d keys are %s in %s", keys.size(), what, this)
                 .isEmpty();
+    }
+
+    private String describe(String key) {
+        var revisions =
+                cluster().history().changes().stream()
+                        .filter(change -> change.getKey().toStringUtf8().equals(key))
+                        .map(change ->
+                                change.getModRevision()
+                                        + (change.getVersion() == 0 ? " (deleted)" : ""));
+        var found =
+                served.keys().containsKey(key)
+                        ? "from revision " + served.keys().get(key).getModRevision()
+                        : "absent";
+        return "%s: %s, changed at %s".formatted(key, found, revisions.toList());
     }
 
     /// A damaged log can end the result at an earlier revision.
