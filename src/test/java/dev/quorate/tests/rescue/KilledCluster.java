@@ -107,9 +107,7 @@ record KilledCluster(
     private static void writeAndKill(
             Workload workload, ExternalEtcd etcd, ManagedChannel channel, KeyHistory history)
             throws Exception {
-        var writer =
-                new LoadWriter(
-                        channel, history, workload == Workload.AGED || workload == Workload.DEFRAG);
+        var writer = new LoadWriter(channel, history, workload);
         var young = workload == Workload.YOUNG;
         history.follow(channel);
         writer.createConstantKeys(young ? 500 : 2_500);

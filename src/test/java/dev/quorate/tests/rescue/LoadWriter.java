@@ -42,6 +42,7 @@ final class LoadWriter {
 
     private final Channel channel;
     private final KeyHistory history;
+    private final Workload workload;
     private final boolean kubernetes;
     private final Random random = new Random(1);
     private final Deque<Long> leases = new ArrayDeque<>();
@@ -49,10 +50,11 @@ final class LoadWriter {
     private int rounds;
     private long nextCompaction;
 
-    LoadWriter(Channel channel, KeyHistory history, boolean kubernetes) {
+    LoadWriter(Channel channel, KeyHistory history, Workload workload) {
         this.channel = channel;
         this.history = history;
-        this.kubernetes = kubernetes;
+        this.workload = workload;
+        this.kubernetes = workload != Workload.YOUNG && workload != Workload.MIXED;
     }
 
     /// Creates keys that never change again.
@@ -99,8 +101,11 @@ final class LoadWriter {
                 .limit(ROUND)
                 .boxed()
                 .toList()
-                .forEach(
-                        n -> pending.add(kubernetes ? kubernetesRequest(key(n)) : mixedRequest(n)));
+                .forEach(n ->
+                        pending.addAll(
+                                kubernetes
+                                        ? kubernetesRequests(key(n))
+                                        : List.of(mixedRequest(n))));
         return pending;
     }
 
@@ -115,21 +120,28 @@ final class LoadWriter {
                         .getRevision());
     }
 
-    private Future<?> kubernetesRequest(String key) {
+    private List<Future<?>> kubernetesRequests(String key) {
         var current = history.latest(key);
         var lease = key.startsWith("/registry/events/") ? leases.getLast() : 0;
         var choice = random.nextInt(100);
         if (choice < 8 && current.getVersion() > 0) {
             // A conflict: the key exists already, or another client has updated it.
-            return guarded(
-                    key,
-                    current.getVersion() == 1 ? 0 : current.getCreateRevision(),
-                    put(key, lease));
+            var conflict =
+                    guarded(
+                            key,
+                            current.getVersion() == 1 ? 0 : current.getCreateRevision(),
+                            put(key, lease));
+            return workload == Workload.CONFLICTS
+                    ? List.of(conflict)
+                    : List.of(conflict, guarded(key, current.getModRevision(), put(key, lease)));
         }
-        return guarded(
-                key,
-                current.getModRevision(),
-                choice < 25 && current.getVersion() > 0 ? delete(key, "") : put(key, lease));
+        return List.of(
+                guarded(
+                        key,
+                        current.getModRevision(),
+                        choice < 25 && current.getVersion() > 0
+                                ? delete(key, "")
+                                : put(key, lease)));
     }
 
     private Future<?> mixedRequest(int n) {

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import tools.jackson.databind.JsonNode;
@@ -53,6 +54,15 @@ class RescueVerdictIT {
             expectTrueVerdicts(directory, rescue);
         }
         output.ifPresent(text -> expectQuote(directory, diagnose(directory), text));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DB_ZERO_PAGES", "DB_BRANCH", "DB_TRUNCATED", "DB_MISSING"})
+    void givesTrueVerdictIfConflictsWereNotRetried(Damage kind) throws Exception {
+        var directory =
+                DamagedDirectory.of(KilledCluster.of(Workload.CONFLICTS, "3.6.16"), scratch, kind);
+
+        expectTrueVerdicts(directory, Rescue.of(directory));
     }
 
     static Stream<Arguments> versionsAndKinds() {

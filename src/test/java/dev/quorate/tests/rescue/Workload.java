@@ -9,6 +9,9 @@ enum Workload {
     AGED,
     /// Like [#AGED], and defragmented shortly before the end, so that few stale pages remain.
     DEFRAG,
+    /// Like [#AGED], but no conflict is retried. If the key's record is lost too, the log cannot
+    /// show which request failed.
+    CONFLICTS,
     /// The requests of [#YOUNG], with the oldest log file purged.
     MIXED
 }
