@@ -11,6 +11,7 @@ import dev.quorate.manager.etcd.proto.PutRequest;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.PlainMember;
 
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
