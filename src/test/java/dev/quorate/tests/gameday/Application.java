@@ -52,13 +52,20 @@ final class Application implements AutoCloseable {
     /// Writes to each host that serves now, so that any later replacement of its data is noticed.
     void writeWherePossible() throws InterruptedException {
         writer.reconnect();
-        for (var endpoint : endpoints) {
+        writeTo(endpoints);
+    }
+
+    /// Writes to each of these hosts, and returns the last acknowledged revision, or 0.
+    long writeTo(List<Endpoint> hosts) throws InterruptedException {
+        long revision = 0;
+        for (var endpoint : hosts) {
             try (var client = KeyValueClient.of(List.of(endpoint), tls, Duration.ofSeconds(1))) {
-                put(client, new byte[1]);
+                revision = Math.max(revision, put(client, new byte[1]));
             } catch (EtcdException _) {
                 // Only acknowledged writes count.
             }
         }
+        return revision;
     }
 
     void write(byte[] value) throws EtcdException, InterruptedException {
@@ -67,10 +74,12 @@ final class Application implements AutoCloseable {
         }
     }
 
-    private void put(KeyValueClient client, byte[] value)
+    private long put(KeyValueClient client, byte[] value)
             throws EtcdException, InterruptedException {
         var key = "direct/" + UUID.randomUUID();
-        written.put(key, client.put(key, value));
+        long revision = client.put(key, value);
+        written.put(key, revision);
+        return revision;
     }
 
     private Map<String, Long> acknowledged() {

@@ -9,6 +9,7 @@ import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.gameday.Scenario.Disaster;
 import dev.quorate.tests.gameday.Scenario.Kind;
@@ -243,15 +244,23 @@ final class GameDay implements AutoCloseable {
         var run = manager.run(command);
         int prompt = run.err().indexOf("Type the cluster name to confirm: ");
         if (prompt >= 0) {
-            application.audit().confirmed(run.err().substring(0, prompt), revision);
+            confirmed(command, run.err().substring(0, prompt), revision);
         }
         return run;
+    }
+
+    private void confirmed(List<String> command, String plan, long revision) {
+        if (command.contains("recover-quorum") || command.contains("--from-file")) {
+            application.audit().confirmedRecovery(plan, revision);
+        } else {
+            application.audit().confirmed(plan, revision);
+        }
     }
 
     private CommandRun kill(List<String> command) throws Exception {
         long revision = application.revision();
         var run = manager.kill(command, random.nextInt(2, 40));
-        application.audit().confirmed(run.err(), revision);
+        confirmed(command, run.err(), revision);
         if (random.nextBoolean()) {
             // The state in the middle of an operation is the most misleading one to return to.
             manager.log("the state is copied again");
@@ -264,6 +273,11 @@ final class GameDay implements AutoCloseable {
         manager.log("== " + disaster);
         switch (disaster.kind()) {
             case MINORITY_LOST, MAJORITY_LOST, ALL_LOST -> loseMembers(disaster);
+            case POWER_CUT -> cutPower();
+            case POWER_CUT_AND_FILE_RESTORE ->
+                    succeed(
+                            "restore run -c prod --in-place --wait --from-file "
+                                    + cutPower().resolve("member/snap/db"));
             case KILLED -> {
                 var run = kill(List.of(prepare(disaster.operation(), true).split(" ")));
                 assertThat(run.err()).as("the operation to interrupt").doesNotContain("error: ");
@@ -279,7 +293,25 @@ final class GameDay implements AutoCloseable {
         application.writeWherePossible();
     }
 
-    private void loseMembers(Disaster disaster) throws IOException {
+    /// Returns the survivor's data directory.
+    private Path cutPower() throws Exception {
+        var local = (Site.Local) site;
+        var oldest = ManagedCluster.each(cluster.status(), "host").getFirst();
+        int survivor = Integer.parseInt(oldest.substring(1));
+        var process = MemberProcess.on(local.directory(survivor)).orElseThrow();
+        long revision = application.writeTo(List.of(site.endpoint(survivor)));
+        process.kill();
+        application.audit().survived(revision);
+        manager.log("%s was killed after revision %d".formatted(oldest, revision));
+        for (int host : Site.HOSTS) {
+            if (host != survivor) {
+                site.wipe(host, false);
+            }
+        }
+        return local.directory(survivor);
+    }
+
+    private void loseMembers(Disaster disaster) throws IOException, InterruptedException {
         var hosts = new ArrayList<>(Site.HOSTS.stream().filter(site::hasData).toList());
         Collections.shuffle(hosts, random);
         var all = disaster.kind() == Kind.ALL_LOST;
@@ -290,6 +322,8 @@ final class GameDay implements AutoCloseable {
                         : disaster.kind() == Kind.MAJORITY_LOST
                                 ? majority
                                 : hosts.size() - majority;
+        var survivors = hosts.subList(count, hosts.size()).stream().map(site::endpoint).toList();
+        application.audit().survived(application.writeTo(survivors));
         for (int host : hosts.subList(0, count)) {
             manager.log("lost: h" + host);
             if (all || !disaster.whole()) {

@@ -23,16 +23,33 @@ final class LossAudit {
 
     private final List<Announcement> announcements = new ArrayList<>();
     private Set<String> lost = Set.of();
+    private long survived;
+
+    /// Records the last revision that a member with intact data has acknowledged, or 0 if none has.
+    void survived(long revision) {
+        survived = revision;
+    }
+
+    /// Records a plan that can read the survivors. No statement excuses the loss of their writes.
+    void confirmedRecovery(String plan, long acknowledged) {
+        announce(plan, survived, acknowledged);
+    }
 
     /// Records a plan. It covers the writes after its target, but not those that the restored
     /// cluster acknowledges later.
     ///
     /// @param acknowledged the highest revision that was acknowledged before the command started
     void confirmed(String plan, long acknowledged) {
+        announce(plan, 0, acknowledged);
+    }
+
+    private void announce(String plan, long kept, long acknowledged) {
         var target = TARGET.matcher(plan);
         if (target.find() && LOSS.matcher(plan).find()) {
             announcements.add(
-                    new Announcement(Long.parseLong(target.group(1)), acknowledged + HALF_BUMP));
+                    new Announcement(
+                            Math.max(kept, Long.parseLong(target.group(1))),
+                            acknowledged + HALF_BUMP));
         }
     }
 
@@ -57,6 +74,7 @@ final class LossAudit {
                         .toList();
         lost = missing;
         announcements.clear();
+        survived = 0;
         return unannounced;
     }
 

@@ -29,6 +29,14 @@ class LossAuditTest {
     }
 
     @Test
+    void recoveryPlanDoesNotCoverWritesThatASurvivorHas() {
+        audit.survived(6);
+        audit.confirmedRecovery(PLAN, 7);
+
+        assertThat(audit.unannounced(Map.of("a", 6L, "b", 7L), Map.of())).containsExactly(6L);
+    }
+
+    @Test
     void writeThatCameBackNeedsANewAnnouncement() {
         var writes = Map.of("b", 7L);
         audit.confirmed(PLAN, 7);

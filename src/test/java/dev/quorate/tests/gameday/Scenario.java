@@ -48,7 +48,11 @@ record Scenario(
         KILLED,
         STATE_LOST,
         STATE_ROLLED_BACK,
-        STORE_DOWN
+        STORE_DOWN,
+        /// All members are killed right after a write, and only the oldest keeps its data.
+        POWER_CUT,
+        /// After a [#POWER_CUT], the survivor's database file is restored in place.
+        POWER_CUT_AND_FILE_RESTORE
     }
 
     /// When the second disaster strikes.
@@ -68,10 +72,25 @@ record Scenario(
             return switch (kind) {
                 case KILLED -> "KILLED in " + operation;
                 case MINORITY_LOST, MAJORITY_LOST, ALL_LOST -> kind + (whole ? " entirely" : "");
-                case STATE_LOST, STATE_ROLLED_BACK, STORE_DOWN -> kind.toString();
+                case STATE_LOST,
+                        STATE_ROLLED_BACK,
+                        STORE_DOWN,
+                        POWER_CUT,
+                        POWER_CUT_AND_FILE_RESTORE ->
+                        kind.toString();
             };
         }
     }
+
+    /// Seeds from here on begin with a power cut, which needs local hosts.
+    private static final long FIRST_POWER_CUT = 10_000;
+
+    /// Leaves the survivor with large log entries, and with a removed member in its log.
+    private static final List<Step> BEFORE_POWER_CUT =
+            List.of(Step.LARGE_VALUES, Step.BACKUP, Step.REPLACE, Step.RESTART);
+
+    private static final List<Kind> POWER_CUTS =
+            List.of(Kind.POWER_CUT, Kind.POWER_CUT_AND_FILE_RESTORE);
 
     private static final List<Step> INTERRUPTED =
             List.of(
@@ -113,7 +132,8 @@ record Scenario(
 
     static Scenario of(long seed) {
         var random = new SplittableRandom(seed);
-        var first = disaster(pick(random, FIRST), random);
+        var powerCut = seed >= FIRST_POWER_CUT;
+        var first = disaster(pick(random, powerCut ? POWER_CUTS : FIRST), random);
         var next = disaster(pick(random, SECOND), random);
         while (next.kind() == first.kind() && !REPEATABLE.contains(next.kind())) {
             next = disaster(pick(random, SECOND), random);
@@ -140,11 +160,12 @@ record Scenario(
                 .anyMatch(each -> each.kind() == Kind.KILLED && each.operation() == Step.UPGRADE)) {
             steps.remove(Step.UPGRADE);
         }
-        var history = List.copyOf(steps.subList(0, random.nextInt(2, 5)));
+        var history =
+                powerCut ? BEFORE_POWER_CUT : List.copyOf(steps.subList(0, random.nextInt(2, 5)));
         return new Scenario(
                 seed,
                 random.nextInt(5) > 0,
-                random.nextInt(4) == 0,
+                random.nextInt(4) == 0 && !powerCut,
                 history,
                 random.nextInt(history.size()),
                 first,

@@ -62,7 +62,7 @@ sealed interface Site {
             return new Endpoint("127.0.0.1", ports.get(2 * host - 2));
         }
 
-        private Path directory(int host) {
+        Path directory(int host) {
             return data.resolve("h" + host);
         }
 
