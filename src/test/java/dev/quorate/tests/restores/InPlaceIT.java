@@ -278,7 +278,7 @@ class InPlaceIT {
             var plan = quorate.succeed(words("dr recover-quorum -c dev --dry-run -o json")).json();
             assertThat(plan.path("source").asString()).isEqualTo("dev-3");
             assertThat(revision(plan, "dev-3")).isGreaterThan(revision(plan, "backup"));
-            assertThat(plan.path("notes").toString()).contains("did not know to be committed");
+            assertThat(plan.path("notes").toString()).contains("Writes that never reached dev-3");
 
             var recover = "dr recover-quorum -c dev --confirm dev";
             killAfter(cluster, recover, "QuarantineData", "dev-3");
@@ -310,8 +310,8 @@ class InPlaceIT {
             var run = quorate.succeed(words("dr recover-quorum -c dev --confirm dev"));
 
             assertThat(run.err())
-                    .containsPattern("dev-3 +local-3 +\\d+ +-")
-                    .containsPattern("backup .* " + last + " +selected");
+                    .containsPattern("dev-3 +local-3 +\\d+ +exact +-")
+                    .containsPattern("backup .* " + last + " +- +selected");
             writer.verifyAllPresent(cluster);
             assertThat(
                             Instant.parse(
@@ -407,13 +407,7 @@ class InPlaceIT {
     }
 
     private static long revision(JsonNode plan, String source) {
-        return plan.path("sources")
-                .valueStream()
-                .filter(found -> found.path("name").asString().equals(source))
-                .findFirst()
-                .orElseThrow()
-                .path("revision")
-                .asLong();
+        return SurvivorIT.source(plan, source).path("revision").asLong();
     }
 
     /// etcdctl reconnects, and exits only when the server cancels the watch.

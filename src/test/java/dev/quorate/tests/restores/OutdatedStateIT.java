@@ -143,7 +143,7 @@ class OutdatedStateIT {
         assertThat(quorate.memberProcesses()).hasSize(1);
         assertThat(get(cluster)).isEqualTo("good");
         assertThat(run("restore undo -c dev --confirm dev").expect(0).err())
-                .containsPattern("dev-1 +local-1-old +\\d+ +selected");
+                .containsPattern("dev-1 +local-1-old +\\d+ +exact +selected");
         assertThat(get(cluster)).isEqualTo("bad");
         assertThat(cluster.endpoints()).extracting(Endpoint::port).containsExactly(port);
         assertThat(run("cluster apply -c dev --yes").expect(0).err())

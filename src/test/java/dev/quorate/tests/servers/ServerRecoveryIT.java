@@ -40,7 +40,7 @@ class ServerRecoveryIT {
             writer.stop();
 
             assertThat(run("restore undo -c prod --confirm prod").expect(0).err())
-                    .containsPattern("prod-\\d +h\\d +\\d+ +selected");
+                    .containsPattern("prod-\\d +h\\d +\\d+ +exact +selected");
 
             assertThat(cluster.etcdctl(first, "get", "config")).contains("bad");
             assertThat(writer.losses(cluster))
@@ -121,12 +121,16 @@ class ServerRecoveryIT {
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "config", "not backed up");
         var spec = fleet.spec("prod", 3, 3);
         var moved = List.of(fleet.host(1), fleet.host(2), fleet.host(3));
-        try {
+        try (var writer = RecordingWriter.to(cluster)) {
+            // No member gets to store its commit index, as in a power cut.
+            var unit = Fleet.unit("prod");
+            moved.forEach(host -> host.succeed("systemctl kill -s STOP " + unit));
+            writer.stop();
             for (var host : moved) {
                 var address = host.address().replaceFirst("\\.(\\d+)$", ".1$1");
                 host.succeed(
-                        "systemctl stop %s; link=$(ip -o -4 addr show to %s | cut -d ' ' -f 2); ip addr del %2$s/24 dev $link; ip addr add %s/24 dev $link; systemctl start --no-block %1$s"
-                                .formatted(Fleet.unit("prod"), host.address(), address));
+                        "systemctl kill -s KILL %1$s; systemctl stop %1$s; link=$(ip -o -4 addr show to %2$s | cut -d ' ' -f 2); ip addr del %2$s/24 dev $link; ip addr add %3$s/24 dev $link; systemctl start --no-block %1$s"
+                                .formatted(unit, host.address(), address));
                 spec = spec.replace(host.address() + ",", address + ",");
             }
             var file = Fleet.file(quorate, spec);
@@ -135,8 +139,11 @@ class ServerRecoveryIT {
             run("dr recover-quorum -c prod").expectRefusal(6, "dr recover-quorum -c prod -f SPEC");
             run(recover).expectRefusal(15, "quorate host trust -f " + file);
             run("host trust --yes -f " + file).expect(0);
-            run(recover).expect(0);
+            assertThat(run(recover).expect(0).err())
+                    .containsPattern("prod-\\d +h\\d +\\d+ +exact +selected")
+                    .doesNotContain("are lost", "Discards");
 
+            writer.verifyAllPresent(cluster);
             var status = cluster.status();
             assertThat(ManagedCluster.each(status, "state"))
                     .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
