@@ -33,7 +33,7 @@ class GameDayIT {
     }
 
     static LongStream moreSeeds() {
-        return seeds("2,5,8,10,12,16,24,26,1539");
+        return seeds("2,5,8,10,12,16,24,26,1539,10000,10006");
     }
 
     static LongStream serverSeeds() {
