@@ -76,7 +76,7 @@ class SurvivorIT {
 
         assertThat(plan.path("source").asString()).isEqualTo("dev-1");
         assertSource(plan, "dev-1", last, "exact");
-        assertThat(source(plan, "backup").has("verdict")).isFalse();
+        assertThat(source(plan, "backup").hasNonNull("verdict")).isFalse();
         assertThat(plan.path("notes").toString()).doesNotContain("are lost");
         var restored = run(restore + directory + " -o json").expect(0).json();
         assertThat(restored.path("verification").path("revision").asLong()).isEqualTo(last);
@@ -88,7 +88,7 @@ class SurvivorIT {
         var database = new DatabasePages(cluster.dataDirectory("local-1")).file();
         // The database is then behind the log, whenever the member is killed.
         var spec = cluster.directory().resolve("cluster.yaml");
-        var stored = new SpecReader(quorate.home()).readStored(spec).orThrow();
+        var stored = new SpecReader(quorate.home().resolve("store")).readStored(spec).orThrow();
         var delayed = SpecWriter.yaml(stored.withFlags(Map.of("backend-batch-interval", "1h")));
         var file = Files.writeString(quorate.home().resolve("delayed.yaml"), delayed);
         run("cluster apply -c dev --yes -f " + file).expect(0);
@@ -119,7 +119,8 @@ class SurvivorIT {
         }
         run("member replace dev-3 -c dev --yes").expect(0);
         run("member restart dev-1 -c dev --yes").expect(0);
-        killAllAndWipe(cluster, "local-2", "local-3");
+        var hosts = ManagedCluster.each(cluster.status(), "host");
+        killAllAndWipe(cluster, hosts.get(1), hosts.get(2));
 
         assertThat(run(RECOVER).expect(0).err())
                 .containsPattern("SOURCE +LOCATION +REVISION +VERDICT +NOTE")
@@ -237,7 +238,7 @@ class SurvivorIT {
         var plan = run(PLAN + " -o json").expect(0).json();
 
         assertSource(plan, "dev-3", last, "exact");
-        assertThat(source(plan, "dev-1").path("revision").isNumber()).isFalse();
+        assertThat(source(plan, "dev-1").hasNonNull("revision")).isFalse();
         var cause = source(plan, "dev-1").path("problem").asString();
         assertThat(cause).containsPattern("database|log").doesNotContain("Exception");
         run(PLAN + " --from dev-1").expectRefusal(2, "dev-1: " + cause);
