@@ -13,8 +13,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-import tools.jackson.databind.JsonNode;
-
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +24,8 @@ import java.util.List;
 class KubeadmRescueIT {
     private static final String KUBECTL = "export KUBECONFIG=/etc/kubernetes/admin.conf; ";
     private static final String RESCUE =
-            "QUORATE_ETCD_BIN=/opt/etcd quorate dr rescue /var/lib/etcd --to-file ";
+            "QUORATE_ETCD_BIN=/opt/etcd quorate dr rescue /var/lib/etcd --to-file /root/rescued.db";
+    private static final String STOP = "mkdir -p /etc/kubernetes/manifests-stopped && mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/manifests-stopped/";
 
     @TempDir private Path directory;
 
@@ -65,20 +64,23 @@ class KubeadmRescueIT {
                             node.run("grep -r 'invalid database' /var/log/pods/*_etcd-*").exitCode()
                                     == 0);
 
-            var report = node.run(RESCUE + "/root/rescued.db -o json").expect(0).json();
-            node.succeed("rm /root/rescued.db");
-            var printed = node.run(RESCUE + "/root/rescued.db 2>&1").expect(0).out();
+            // The output says to do this first. A failing etcd locks the database for a moment.
+            node.succeed(STOP + "; while pidof etcd; do sleep 1; done");
+
+            var printed = node.run(RESCUE + " 2>&1").expect(0).out();
             // The guide quotes this output.
             System.out.println(printed);
 
-            assertThat(report.path("verdict").asString()).isEqualTo("exact");
+            assertThat(printed)
+                    .containsIgnoringWhitespaces(STOP)
+                    .contains("invalid database")
+                    .containsPattern("Verdict +exact:");
             var commands =
-                    report.path("procedures")
-                            .path("kubeadm")
-                            .valueStream()
-                            .map(JsonNode::asString)
+                    printed.lines()
+                            .dropWhile(line -> !line.startsWith("For kubeadm"))
+                            .skip(1)
+                            .takeWhile(line -> !line.isEmpty())
                             .toList();
-            assertThat(printed).contains("invalid database").containsSubsequence(commands);
             node.upload(Files.write(directory.resolve("commands"), commands), "/root/commands");
             node.succeed("timeout 10m bash -e /root/commands");
 
