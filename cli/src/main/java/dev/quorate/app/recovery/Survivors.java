@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// Copies the data of a cluster's members to this machine, and rescues each copy.
 ///
@@ -178,7 +179,11 @@ final class Survivors implements Closeable {
                         result = rescue(name, directories, commit, file);
                     }
                     if (result.empty()) {
-                        throw new IOException("no key can be rescued from the damaged data");
+                        throw new IOException(
+                                "no key can be rescued."
+                                        + directories.getFirst().damage().stream()
+                                                .map(found -> " " + found.description())
+                                                .collect(Collectors.joining()));
                     }
                     if (result.verdict() != Verdict.EXACT) {
                         directories.forEach(each ->

@@ -25,8 +25,6 @@ import java.util.stream.Collectors;
 /// @param etcd for root on each node of an etcd that systemd runs
 public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<String> etcd) {
 
-    private static final String STOPPED = "/etc/kubernetes/manifests-stopped";
-
     /// The names come from a damaged file, and are printed for root to run.
     private static final String SAFE = "[A-Za-z0-9_.:/\\[\\]-]{1,300}";
 
@@ -81,20 +79,18 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                                 : "";
         var kubeadm =
                 """
-                %1$s# 1. Stop the control plane.
-                mkdir -p %2$s
-                for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do
-                    [ ! -e /etc/kubernetes/manifests/$pod.yaml ] || mv /etc/kubernetes/manifests/$pod.yaml %2$s/
-                done
-                while pidof kube-apiserver kube-controller-manager kube-scheduler >/dev/null; do sleep 1; done
-                # 2. Install the data.
-                flag() { sed -n "s/^ *- --$1=//p" %2$s/etcd.yaml; }
+                %s# 1. Stop the control plane. Other pods keep running.
+                flag() { sed -n "s/^ *- --$1=//p" /etc/kubernetes/manifests/etcd.yaml; }
                 NAME=$(flag name) PEER=$(flag initial-advertise-peer-urls) DATA=$(flag data-dir)
-                %3$s# 3. Start the control plane. Then restart the kubelets of the other nodes.
-                mv %2$s/*.yaml /etc/kubernetes/manifests/ && systemctl restart kubelet
+                systemctl stop kubelet
+                for pid in $(pidof kube-apiserver kube-controller-manager kube-scheduler); do kill -9 "$pid"; done
+                for pid in $(pidof etcd); do ! grep -qzxF -- "--name=$NAME" "/proc/$pid/cmdline" || kill "$pid"; done
+                # 2. Install the data.
+                %s# 3. Start the control plane. Then restart the kubelets of the other nodes.
+                systemctl start kubelet
                 until kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /readyz; do sleep 5; done
                 """
-                        .formatted(nodes, STOPPED, install);
+                        .formatted(nodes, install);
         var etcd =
                 """
                 %s# 1. Stop etcd.

@@ -92,10 +92,7 @@ public final class DrRescueCommand extends BaseCommand {
                     "Stop etcd's service first, and keep it stopped: failed starts overwrite data"
                             + " that can be rescued.");
             terminal.data("  systemd: systemctl stop etcd");
-            terminal.data("  kubeadm: mkdir -p /etc/kubernetes/manifests-stopped &&");
-            terminal.data(
-                    "           mv /etc/kubernetes/manifests/etcd.yaml"
-                            + " /etc/kubernetes/manifests-stopped/");
+            terminal.data("  kubeadm: systemctl stop kubelet");
             terminal.data("");
         }
         try (var service = RescueService.open(app(), directories, terminal)) {

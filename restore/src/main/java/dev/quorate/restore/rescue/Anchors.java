@@ -122,11 +122,24 @@ final class Anchors {
                 accepted = add(at, found) ? at : accepted;
             } else if (previous >= 0
                     && fits(found, previous, at, found.get(at) < 0 || found.get(previous) < 0)) {
-                add(previous, found);
+                if (accepted < 0) {
+                    at = earliest(found, previous);
+                } else {
+                    add(previous, found);
+                }
                 accepted = add(at, found) ? at : accepted;
             }
             previous = at;
         }
+    }
+
+    /// Extends the first series backward.
+    private int earliest(LongList found, int known) {
+        int first = known;
+        for (int at = known - 1; at >= 0; at--) {
+            first = found.get(at) != 0 && fits(found, at, first, false) ? at : first;
+        }
+        return first;
     }
 
     /// @param exactly whether the likely writes between the two must all have succeeded

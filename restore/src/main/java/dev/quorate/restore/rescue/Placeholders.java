@@ -64,7 +64,8 @@ final class Placeholders implements AutoCloseable {
 
     private final List<Guess> guesses = new ArrayList<>();
 
-    /// What would make a revocation, or a delete without a guard, create a revision.
+    /// What would let a request succeed that probably did not: a revocation, a delete without a
+    /// guard, or a create of a doubtful key.
     private final List<Placeholder> unlikely = new ArrayList<>();
 
     private final PriorityQueue<Placeholder> chosen =
@@ -249,6 +250,8 @@ final class Placeholders implements AutoCloseable {
                                 : new Guess(key, null, other);
         if (succeeded) {
             add(guess.succeeds());
+        } else if (guess.succeeds() != null && guess.succeeds().version() == 0) {
+            unlikely.add(guess.succeeds());
         } else {
             // If a delete is wrongly made to fail, the next create of its key fails too.
             guesses.add(request.puts().isEmpty() ? 0 : guesses.size(), guess);
@@ -268,7 +271,13 @@ final class Placeholders implements AutoCloseable {
                 unproven.add(guesses.get(i).key().hash(0));
             }
         }
-        unlikely.stream().limit(Math.max(0, successes - guesses.size())).forEach(this::add);
+        for (int i = 0; i < Math.min(unlikely.size(), successes - guesses.size()); i++) {
+            add(unlikely.get(i));
+            if (!decided) {
+                unproven.add(unlikely.get(i).key().hash(0));
+                failures |= unlikely.get(i).version() == 0;
+            }
+        }
         guesses.clear();
         unlikely.clear();
     }

@@ -36,8 +36,7 @@ public final class DataDirectory implements Closeable {
     private static final Pattern VERSION = Pattern.compile("(?<![0-9.])(3\\.[4-7])\\.0(?![0-9.])");
 
     private static final String STOP =
-            "systemctl stop etcd  # with kubeadm, move /etc/kubernetes/manifests/etcd.yaml out of"
-                    + " that directory";
+            "systemctl stop etcd  # with kubeadm: systemctl stop kubelet; pkill -x etcd";
 
     private final Path path;
     private final Arena arena = Arena.ofConfined();
