@@ -22,8 +22,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/// Fuzzes the snapshot and segment readers in parallel for `-Dfuzz.seconds`. Readers with planted
-/// bugs confirm that the fuzzer finds bugs.
+/// Fuzzes the snapshot, segment and data directory readers in parallel for `-Dfuzz.seconds`.
+/// Readers with planted bugs confirm that the fuzzer finds bugs.
 @Tag("full")
 final class FuzzIT {
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("fuzz.seconds", 60));
@@ -34,9 +34,10 @@ final class FuzzIT {
     private static Path directory;
 
     @BeforeAll
-    static void startBoth() throws Exception {
+    static void startAll() throws Exception {
         start(ReaderFuzz.class, ReaderFuzz::writeSeeds, TIME);
         start(SegmentFuzz.class, SegmentFuzz::writeSeeds, TIME);
+        start(RescueFuzz.class, RescueFuzz::writeSeeds, TIME);
     }
 
     private interface Seeds {
@@ -61,6 +62,11 @@ final class FuzzIT {
     @Test
     void segmentReaderHandlesArbitraryInput() throws Exception {
         expectNoFindings(SegmentFuzz.class);
+    }
+
+    @Test
+    void logAndPageReadersHandleArbitraryInput() throws Exception {
+        expectNoFindings(RescueFuzz.class);
     }
 
     private static void expectNoFindings(Class<?> target) throws Exception {
