@@ -105,7 +105,7 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                 store.isPresent()
                         ? store.get()
                         : ClusterStore.address(cluster.app().stateDirectory(), cluster.handle());
-        try (var survivors = new Survivors(cluster, work)) {
+        try (var survivors = new Survivors(cluster, work, from.isEmpty())) {
             for (var copy : report.copiesOf(state.incarnation())) {
                 survivors.fetch(copy, bytes);
             }
@@ -113,13 +113,18 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
             var backups =
                     attempt(
                             () -> backups(store, members),
-                            problem ->
+                            failed ->
                                     RecoverySource.unusable(
-                                            RecoverySource.BACKUP, address.toString(), problem));
+                                            RecoverySource.BACKUP,
+                                            address.toString(),
+                                            failed.problem()));
             var usual =
                     members.or(() -> backups.point().map(Point::lineage))
                             .orElse(LineageId.of(0, state.incarnation()));
-            var sources = new ArrayList<>(survivors.read(state.incarnation(), usual));
+            var sources =
+                    new ArrayList<>(
+                            survivors.read(
+                                    state.incarnation(), usual, backups.revision().orElse(0L)));
             sources.add(backups);
             var selected = SourceChoice.select(sources, from);
             if (selected.isEmpty()) {
@@ -175,14 +180,14 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
     }
 
     /// Runs a reader, and turns the cause of its failure into a result.
-    static <T> T attempt(Reader<T> reader, Function<String, T> otherwise)
+    static <T> T attempt(Reader<T> reader, Function<OperatorException, T> otherwise)
             throws IOException, InterruptedException {
         try {
             return reader.read();
         } catch (ClosedByInterruptException interrupted) {
             throw interrupted;
         } catch (OperatorException | IOException failed) {
-            return otherwise.apply(Errors.toOperatorException(failed).problem());
+            return otherwise.apply(Errors.toOperatorException(failed));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
@@ -16,6 +17,7 @@ import dev.quorate.restore.rescue.BackupComparison;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.RescueResult;
 import dev.quorate.restore.rescue.Verdict;
+import dev.quorate.restore.rescue.read.Damage;
 import dev.quorate.restore.rescue.read.DataDirectory;
 
 import java.io.Closeable;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Copies the data of a cluster's members to this machine, and rescues each copy.
@@ -44,10 +47,14 @@ final class Survivors implements Closeable {
     private final TemporaryDirectory work;
     private final Map<DataDirectory, Copy> copies = new LinkedHashMap<>();
     private final List<RecoverySource> unusable = new ArrayList<>();
+    private final boolean automatic;
     private boolean majority;
+    private long backedUp;
 
     /// @param work keeps the snapshot files
-    Survivors(InPlaceCluster cluster, TemporaryDirectory work) {
+    /// @param automatic whether the operator has named no source
+    Survivors(InPlaceCluster cluster, TemporaryDirectory work, boolean automatic) {
+        this.automatic = automatic;
         this.cluster = cluster;
         this.work = work;
     }
@@ -73,13 +80,29 @@ final class Survivors implements Closeable {
                         throw failed;
                     }
                 };
-        RecoverySources.attempt(
+        attempt(
                         reader,
                         problem ->
                                 Optional.of(
                                         RecoverySource.unusable(
                                                 copy.member(), copy.host(), problem)))
                 .ifPresent(unusable::add);
+    }
+
+    /// A problem of this machine must not make an older source look like the best one.
+    private <T> T attempt(RecoverySources.Reader<T> reader, Function<String, T> otherwise)
+            throws IOException, InterruptedException {
+        return RecoverySources.attempt(
+                reader,
+                failed -> {
+                    if (automatic
+                            && (failed.code() == ErrorCode.SCRATCH_SPACE
+                                    || failed.code().name().startsWith("ETCD_")
+                                    || failed.problem().contains("No space left on device"))) {
+                        throw failed;
+                    }
+                    return otherwise.apply(failed.problem());
+                });
     }
 
     private static String text(Copy copy) {
@@ -101,8 +124,10 @@ final class Survivors implements Closeable {
     /// Returns the sources, with the most recent log first.
     ///
     /// @param usual the lineage of data without a log
-    List<RecoverySource> read(String incarnation, LineageId usual)
+    /// @param lastBackedUp the last revision in the backups, or 0
+    List<RecoverySource> read(String incarnation, LineageId usual, long lastBackedUp)
             throws IOException, InterruptedException {
+        backedUp = lastBackedUp;
         var ranked = DataDirectory.mostRecentFirst(copies.keySet());
         var related = new ArrayList<DataDirectory>();
         for (var directory : ranked) {
@@ -163,7 +188,7 @@ final class Survivors implements Closeable {
             long last,
             LineageId lineage)
             throws IOException, InterruptedException {
-        return RecoverySources.attempt(
+        return attempt(
                 () -> {
                     var file = work.resolve("%s-on-%s.db".formatted(name, location), 0);
                     var notes = new ArrayList<String>();
@@ -185,21 +210,33 @@ final class Survivors implements Closeable {
                                                 .map(found -> " " + found.description())
                                                 .collect(Collectors.joining()));
                     }
-                    if (result.verdict() != Verdict.EXACT) {
-                        directories.forEach(each ->
-                                each.damage()
-                                        .forEach(found ->
-                                                notes.add(
-                                                        copy(each).member()
-                                                                + ": "
-                                                                + found.description())));
+                    var unchecked =
+                            !notes.isEmpty()
+                                    && backedUp > result.revision() - result.uncommittedEntries();
+                    for (var directory : directories) {
+                        for (var found : directory.damage()) {
+                            if (result.verdict() != Verdict.EXACT
+                                    || found.kind() == Damage.Kind.CORRUPT_ALARM) {
+                                notes.add(copy(directory).member() + ": " + found.description());
+                            }
+                        }
                     }
-                    return RecoverySource.rescued(
-                            name,
-                            location,
-                            result,
-                            new Point(new RestoreTarget.File(file), lineage),
-                            notes);
+                    var source =
+                            RecoverySource.rescued(
+                                    name,
+                                    location,
+                                    result,
+                                    new Point(new RestoreTarget.File(file), lineage),
+                                    notes);
+                    return unchecked
+                            ? source.withProblem(
+                                    "its last writes cannot be compared with the backups; pass"
+                                            + " --identity, or use recover-quorum --from")
+                            : directories.stream().anyMatch(DataDirectory::declaredCorrupt)
+                                    ? source.withProblem(
+                                            "has a CORRUPT alarm; used only with recover-quorum"
+                                                    + " --from")
+                                    : source;
                 },
                 problem -> RecoverySource.unusable(name, location, problem));
     }

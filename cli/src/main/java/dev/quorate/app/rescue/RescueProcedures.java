@@ -103,7 +103,7 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                                 nodes,
                                 members.size() > 1 ? "Run only the NAME line of this node. " : "",
                                 variables(members, directories),
-                                install,
+                                install + separateLog(directories),
                                 bumps
                                         ? ""
                                         : ", and restart its clients: resumed watches could miss"
@@ -116,16 +116,34 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                 etcd.lines().toList());
     }
 
+    private static String separateLog(List<DataDirectory> directories) {
+        return directories.stream()
+                .filter(DataDirectory::onlyLog)
+                .findFirst()
+                .map(log ->
+                        """
+                        WAL=%s  # must be etcd's --wal-dir
+                        [ ! -d "$DATA/restored-$NOW" ] || [ -d "$DATA/restored-$NOW/member" ] || { mkdir "$WAL/before-$NOW" &&
+                            mv "$WAL"/*.wal "$WAL/before-$NOW" && mv "$DATA"/member/wal/*.wal "$WAL"; }
+                        """
+                                .formatted(quoted(log.dataDir().toString())))
+                .orElse("");
+    }
+
     private static String variables(List<Member> members, List<DataDirectory> directories) {
         var lines = new StringBuilder();
+        var withData = directories.stream().filter(each -> !each.onlyLog()).toList();
         var fallback = new Member("", "default", List.of("http://localhost:2380"));
         for (var member : members.isEmpty() ? List.of(fallback) : members) {
             var own =
-                    directories.stream()
+                    withData.stream()
                             .filter(each ->
                                     Long.toHexString(each.log().memberId()).equals(member.id))
                             .findFirst()
-                            .orElse(directories.getFirst());
+                            .orElse(
+                                    withData.isEmpty()
+                                            ? directories.getFirst()
+                                            : withData.getFirst());
             lines.append(
                     "NAME=%s PEER=%s DATA=%s\n"
                             .formatted(

@@ -18,7 +18,8 @@ import java.util.Set;
 ///
 /// @param matched whether an entry at or before the consistent index explains the newest record
 /// @param unexplained the writes after that entry, which must all have failed
-record Candidate(Tree tree, boolean matched, int unexplained) {
+/// @param lacksPut whether one of those writes cannot have failed
+record Candidate(Tree tree, boolean matched, int unexplained, boolean lacksPut) {
 
     /// The number of requests that one commit of the database can plausibly cover.
     static final int RECENT = 1000;
@@ -28,6 +29,8 @@ record Candidate(Tree tree, boolean matched, int unexplained) {
         // Before 3.4.34 and 3.5.16, a compaction at a tombstone removes the newest record.
         boolean mayLackTombstone = newest.isEmpty() && !tree.meta().containsKey("storageVersion");
         int writes = 0;
+        boolean accepts = newest.isPresent() && !tree.mayRefuse();
+        boolean lacksPut = false;
         for (long index = tree.index(); writes < RECENT; index--) {
             var request = log.find(index).map(RaftLog.Entry::request).orElse(null);
             if (request == null) {
@@ -35,11 +38,15 @@ record Candidate(Tree tree, boolean matched, int unexplained) {
             }
             boolean deletes = request.kind() == Request.Kind.REVOKE || !request.deletes().isEmpty();
             if (newest.map(request::explains).orElse(mayLackTombstone && deletes)) {
-                return new Candidate(tree, true, writes);
+                return new Candidate(tree, true, writes, lacksPut);
             }
             writes += request.writes() ? 1 : 0;
+            accepts &=
+                    request.kind() != Request.Kind.ALARM
+                            && request.kind() != Request.Kind.AUTH_CHANGE;
+            lacksPut |= accepts && request.puts().stream().anyMatch(Request.Put::plain);
         }
-        return new Candidate(tree, false, writes);
+        return new Candidate(tree, false, writes, lacksPut);
     }
 
     private static Optional<KeyRecord> newest(Tree tree) throws IOException {

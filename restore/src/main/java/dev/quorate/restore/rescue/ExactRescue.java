@@ -39,13 +39,20 @@ record ExactRescue(Rescue rescue) {
             }
             if (result.isEmpty() && tree.keys().holes() == 0 && tree.readable(Contents.STATE)) {
                 var candidate = Candidate.of(tree, rescue.log);
-                if (!candidate.plausible(rescue.log, rescue.members)) {
+                if (candidate.lacksPut() || !candidate.plausible(rescue.log, rescue.members)) {
                     continue;
+                }
+                if (deferred != null
+                        && !(candidate.matched()
+                                && tree.keys().revision() >= deferred.tree().keys().revision())) {
+                    // A stale leaf is not newer than the previous commit.
+                    result = fromTree(deferred);
+                    deferred = null;
                 }
                 // The last leaf may be stale. The previous commit was synced before this one began.
                 if (candidate.unexplained() > 0 && deferred == null) {
                     deferred = candidate;
-                } else {
+                } else if (result.isEmpty()) {
                     result = fromTree(candidate);
                 }
             }

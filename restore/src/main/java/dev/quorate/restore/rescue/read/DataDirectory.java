@@ -12,6 +12,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -46,6 +47,8 @@ public final class DataDirectory implements Closeable {
     private final List<Damage> damage = new ArrayList<>();
     private final Map<Path, FileTime> modified = new HashMap<>();
     private Optional<String> snapVersion = Optional.empty();
+
+    private boolean declaredCorrupt;
 
     private DataDirectory(Path path) {
         this.path = path;
@@ -297,11 +300,17 @@ public final class DataDirectory implements Closeable {
                     "The database is older than etcd expects: it ends at log entry %d, and the newest Raft snapshot is at entry %d."
                             .formatted(tree.index(), log.snapshot()));
         }
-        if (!tree.forEach(BucketName.ALARM, (alarm, _) -> new Message(alarm).number(2) != 2)
-                && tree.readable(BucketName.ALARM)) {
+        var corrupt = new ArrayList<Long>();
+        tree.records(BucketName.ALARM).keySet().stream()
+                .map(alarm -> new Message(Bytes.of(alarm.getBytes(StandardCharsets.ISO_8859_1))))
+                .filter(alarm -> alarm.number(2) == 2)
+                .forEach(alarm -> corrupt.add(alarm.number(1)));
+        declaredCorrupt = corrupt.contains(log.memberId());
+        if (!corrupt.isEmpty()) {
             found(
                     Kind.CORRUPT_ALARM,
-                    "The database has a CORRUPT alarm: etcd found that the members' data differs.");
+                    "The database has a CORRUPT alarm: etcd found that the data of %s differs from the others."
+                            .formatted(declaredCorrupt ? "this member" : "a member"));
         }
     }
 
@@ -373,6 +382,16 @@ public final class DataDirectory implements Closeable {
     public Path dataDir() {
         var member = member(path).toAbsolutePath().normalize();
         return member.endsWith("member") ? member.resolve("..").normalize() : member;
+    }
+
+    /// Returns whether etcd has raised a CORRUPT alarm for this member.
+    public boolean declaredCorrupt() {
+        return declaredCorrupt;
+    }
+
+    /// Returns whether this is a separate `--wal-dir`.
+    public boolean onlyLog() {
+        return databases.isEmpty() && !Files.isDirectory(member(path).resolve("wal"));
     }
 
     public RaftLog log() {

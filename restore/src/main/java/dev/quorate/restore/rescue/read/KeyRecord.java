@@ -50,7 +50,8 @@ public record KeyRecord(Bytes name, long encodedBytes, Message fields) {
 
     /// Follows `EntryCursor`. An empty value is the marker of a revision bump.
     private boolean valid() {
-        if (main() <= 0 || main() >= REVISION_MAX || sub() < 0) {
+        // More fields than a `KeyValue` has would let one leaf fill the heap.
+        if (fields.fieldCount() > 6 || main() <= 0 || main() >= REVISION_MAX || sub() < 0) {
             return false;
         }
         if (tombstone()) {

@@ -51,6 +51,10 @@ public final class Message {
         return find(field) >= 0;
     }
 
+    int fieldCount() {
+        return end / WIDTH;
+    }
+
     /// Returns the highest field number, or 0 if there are no fields.
     int highest() {
         long highest = 0;

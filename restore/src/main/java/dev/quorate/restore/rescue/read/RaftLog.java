@@ -67,7 +67,7 @@ public final class RaftLog {
         long damagedAt = -1;
         long end = 0;
         for (var frame = file.next(); frame != null; frame = file.next()) {
-            if (file.skipped() | !add(frame, file.skipped())) {
+            if (!add(frame, file.skipped()) || file.skipped()) {
                 damagedAt = damagedAt < 0 ? end : damagedAt;
             }
             end = frame.end();

@@ -34,7 +34,8 @@ public record Request(
         OTHER
     }
 
-    public record Put(Bytes key, Bytes value, long lease) {}
+    /// @param plain whether it depends on no comparison, lease or existing key
+    public record Put(Bytes key, Bytes value, long lease, boolean plain) {}
 
     /// @param end empty for a single key
     public record Delete(Bytes key, Bytes end) {}
@@ -85,7 +86,14 @@ public record Request(
         }
         if (operation.has(put)) {
             var fields = operation.message(put);
-            puts.add(new Put(fields.bytes(1), fields.bytes(2), fields.number(3)));
+            puts.add(
+                    new Put(
+                            fields.bytes(1),
+                            fields.bytes(2),
+                            fields.number(3),
+                            depth == 0
+                                    && (fields.number(3) | fields.number(5) | fields.number(6))
+                                            == 0));
         } else if (operation.has(put + 1)) {
             var fields = operation.message(put + 1);
             deletes.add(new Delete(fields.bytes(1), fields.bytes(2)));
@@ -120,8 +128,11 @@ public record Request(
     public boolean explains(KeyRecord record) {
         var key = record.key();
         if (!record.tombstone()) {
+            // A put with `ignore_value` has no value.
             return puts.stream()
-                    .anyMatch(put -> put.key().sameAs(key) && put.value().sameAs(record.value()));
+                    .filter(put -> put.key().sameAs(key))
+                    .anyMatch(
+                            put -> put.value().length() == 0 || put.value().sameAs(record.value()));
         }
         return kind == Kind.REVOKE
                 || deletes.stream()

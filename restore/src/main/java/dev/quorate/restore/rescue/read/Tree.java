@@ -16,10 +16,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// The buckets of one commit of a database, as far as their pages have survived.
 public final class Tree {
+
+    /// etcd creates these at startup, so one can only be missing because its name is damaged.
+    private static final Set<String> REQUIRED =
+            Set.of(
+                    BucketName.ALARM,
+                    BucketName.AUTH,
+                    BucketName.AUTH_ROLES,
+                    BucketName.AUTH_USERS,
+                    BucketName.LEASE);
 
     private static final int SMALL_RECORDS_MAX = 200;
 
@@ -100,7 +110,8 @@ public final class Tree {
     public boolean forEach(String bucket, RecordVisitor visitor) throws IOException {
         var header = buckets.get(bucket);
         return header == null
-                || walk(
+                ? !REQUIRED.contains(bucket)
+                : walk(
                         header,
                         false,
                         (key, value) -> fits(bucket, key, value) && visitor.record(key, value));
@@ -166,6 +177,12 @@ public final class Tree {
 
     public Database database() {
         return database;
+    }
+
+    /// Returns whether an alarm or authentication can make etcd refuse a valid put.
+    public boolean mayRefuse() throws IOException {
+        var enabled = records(BucketName.AUTH).getOrDefault("authEnabled", Bytes.EMPTY);
+        return enabled.text().equals("\1") || !forEach(BucketName.ALARM, (_, _) -> false);
     }
 
     /// Returns whether a valid meta page refers to this tree.
