@@ -273,7 +273,7 @@ class SurvivorIT {
 
         assertSource(plan, "dev-5", last, "partial");
         assertThat(source(plan, "dev-4").path("verdict").asString()).isEqualTo("partial");
-        assertThat(plan.path("source").asString()).isIn("members", "backup");
+        assertThat(plan.path("source").asString()).isEqualTo("members");
         assertThat(run(PLAN + " --from dev-5").expect(0).err())
                 .contains("revision %d from dev-5".formatted(last), "partial");
         run("restore run --as copy --local 1 --yes --from-file " + cluster.dataDirectory("local-2"))
@@ -284,12 +284,28 @@ class SurvivorIT {
         Files.move(first, moved);
         assertThat(run(PLAN).expect(0).err())
                 .containsPattern("dev-5 +local-2 +%d +partial .*--from".formatted(last))
-                .containsPattern("backup .* selected")
-                .doesNotContainPattern("(?m)^members ");
+                .containsPattern(
+                        "members +1 host and a backup +%d +exact +selected".formatted(last));
         Files.move(moved, first);
 
-        run(RECOVER + " --from members").expect(0);
+        run(RECOVER).expect(0);
         assertHasExactlyTheAcknowledgedWrites(cluster);
+    }
+
+    @Test
+    @Tag("full")
+    void readsADatabaseWhoseLogIsMissing() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        long last;
+        try (var client = client(cluster, 0)) {
+            last = put(client, "last", 1);
+        }
+        // A snapshot commits the database.
+        run("backup now -c dev").expect(0);
+        killAllAndWipe(cluster);
+        Directories.delete(cluster.dataDirectory("local-1").resolve("member/wal"));
+
+        assertSource(run(PLAN + " -o json").expect(0).json(), "dev-1", last, "exact-to-revision");
     }
 
     private void assertHasExactlyTheAcknowledgedWrites(ManagedCluster cluster) throws Exception {

@@ -9,6 +9,7 @@ import dev.quorate.app.recovery.RecoverySource.Point;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.replace.TargetReport.Copy;
 import dev.quorate.manager.replace.TargetReport.Data;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Copies the data of a cluster's members to this machine, and rescues each copy.
 ///
@@ -50,6 +52,7 @@ final class Survivors implements Closeable {
     private final boolean automatic;
     private boolean majority;
     private long backedUp;
+    private Optional<DataDirectory> backup = Optional.empty();
 
     /// @param work keeps the snapshot files
     /// @param automatic whether the operator has named no source
@@ -63,9 +66,6 @@ final class Survivors implements Closeable {
     void fetch(Copy copy, long bytes) throws IOException, InterruptedException {
         RecoverySources.Reader<Optional<RecoverySource>> reader =
                 () -> {
-                    if (copy.data() == Data.MISSING) {
-                        throw new IOException("the data is missing");
-                    }
                     var directory = work.resolve(copy.host(), 2 * bytes);
                     try (var _ = cluster.progress().task("Copying the data of " + text(copy))) {
                         Files.createDirectory(directory, DurableFiles.OWNER_DIRECTORY);
@@ -77,6 +77,12 @@ final class Survivors implements Closeable {
                         return Optional.empty();
                     } catch (IOException | OperatorException failed) {
                         DurableFiles.deleteTree(directory);
+                        // Data without a log is reported as missing, but may have a database.
+                        if (copy.data() == Data.MISSING
+                                && failed instanceof IOException
+                                && !Thread.currentThread().isInterrupted()) {
+                            throw new IOException("the data is missing", failed);
+                        }
                         throw failed;
                     }
                 };
@@ -153,16 +159,23 @@ final class Survivors implements Closeable {
                             rescue(copy.member(), copy.host(), List.of(directory), last, lineage),
                             copy.id()));
         }
-        if (related.size() > 1
+        if (!related.isEmpty()
                 && !sources.getFirst().verdict().equals(Optional.of(Verdict.EXACT))) {
             var lineage = lineage(incarnation).orElse(usual);
-            var combined =
-                    rescue(
-                            COMBINED,
-                            Text.count(related.size(), "host"),
-                            related,
-                            Long.MAX_VALUE,
-                            lineage);
+            var all = new ArrayList<>(related);
+            if (sources.getFirst().verdict().filter(Verdict::consistent).isEmpty()) {
+                RecoverySources.attempt(
+                                () -> newestBackup(lineage), _ -> Optional.<DataDirectory>empty())
+                        .ifPresent(all::add);
+            }
+            if (all.size() == 1) {
+                sources.addAll(unusable);
+                return sources;
+            }
+            var location =
+                    Text.count(related.size(), "host")
+                            + (all.size() > related.size() ? " and a backup" : "");
+            var combined = rescue(COMBINED, location, all, Long.MAX_VALUE, lineage);
             for (var directory : related) {
                 combined = RecoverySources.checked(cluster, combined, copy(directory).id());
             }
@@ -170,6 +183,30 @@ final class Survivors implements Closeable {
         }
         sources.addAll(unusable);
         return sources;
+    }
+
+    /// Downloads a backup as the database of one more member, so that the logs can continue it.
+    private Optional<DataDirectory> newestBackup(LineageId lineage)
+            throws IOException, InterruptedException {
+        try (var scope = openBackups()) {
+            var key = scope.trustedKey().orElseThrow();
+            for (var found : scope.catalog().backups().reversed()) {
+                if (found.lineage().equals(lineage) && found.signatureStatus().isSignedBy(key)) {
+                    var directory = work.resolve("backup.db", found.manifest().raw().bytes());
+                    var file = Files.createDirectories(directory.resolve("snap")).resolve("db");
+                    scope.repository().fetch(found.manifest(), file, TransferListener.none());
+                    backup = Optional.of(DataDirectory.open(directory));
+                    break;
+                }
+            }
+            return backup;
+        }
+    }
+
+    private BackupScope openBackups() throws IOException {
+        return BackupScope.openForReading(
+                        cluster.app(), cluster.handle().name(), cluster.options().store())
+                .withIdentities(cluster.options().identities());
     }
 
     private Copy copy(DataDirectory directory) {
@@ -214,7 +251,10 @@ final class Survivors implements Closeable {
                             !notes.isEmpty()
                                     && backedUp > result.revision() - result.uncommittedEntries();
                     for (var directory : directories) {
-                        for (var found : directory.damage()) {
+                        for (var found :
+                                copies.containsKey(directory)
+                                        ? directory.damage()
+                                        : List.<Damage>of()) {
                             if (result.verdict() != Verdict.EXACT
                                     || found.kind() == Damage.Kind.CORRUPT_ALARM) {
                                 notes.add(copy(directory).member() + ": " + found.description());
@@ -258,10 +298,7 @@ final class Survivors implements Closeable {
     private boolean contradicted(
             Path file, RescueResult result, LineageId lineage, List<String> notes)
             throws IOException, InterruptedException {
-        try (var scope =
-                BackupScope.openForReading(
-                                cluster.app(), cluster.handle().name(), cluster.options().store())
-                        .withIdentities(cluster.options().identities())) {
+        try (var scope = openBackups()) {
             return new BackupComparison(
                             file, lineage, result.revision() - result.uncommittedEntries())
                     .differs(scope.catalog(), scope.log(), scope.scratch());
@@ -280,7 +317,7 @@ final class Survivors implements Closeable {
     /// Deletes the copies.
     @Override
     public void close() throws IOException {
-        for (var directory : copies.keySet()) {
+        for (var directory : Stream.concat(copies.keySet().stream(), backup.stream()).toList()) {
             directory.close();
             DurableFiles.deleteTree(directory.path());
         }

@@ -29,7 +29,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.stream.Collectors;
 
 /// Diagnoses the data directories of stopped members, and writes a snapshot file from them. It only
@@ -118,9 +117,10 @@ public final class RescueService implements Closeable {
                 version.isPresent()
                         ? app.binaries(version.get(), progress)
                         : binaries(minor, progress);
-        try (var work =
-                        new TemporaryDirectory(
-                                file.resolveSibling(".quorate-" + UUID.randomUUID()));
+        // The fixed name lets this run delete the copies of a killed one.
+        var temporary = file.resolveSibling("." + file.getFileName() + ".rescuing");
+        DurableFiles.deleteTree(temporary);
+        try (var work = new TemporaryDirectory(temporary);
                 var _ = progress.interruptible(UNCHANGED)) {
             var written = work.resolve("rescued.db", 0);
             var result =

@@ -68,7 +68,7 @@ record Candidate(Tree tree, boolean matched, int unexplained, boolean lacksPut) 
             return false;
         }
         long ahead = tree.database().highestRevision() - tree.keys().revision();
-        return newest(tree).isEmpty() && tree.compacted() > 0
+        return (newest(tree).isEmpty() && tree.compacted() > 0)
                 ? ahead < 0
                 : ahead <= RECENT + log.size() - log.countUpTo(tree.index());
     }

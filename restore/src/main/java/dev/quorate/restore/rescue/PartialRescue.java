@@ -144,6 +144,11 @@ record PartialRescue(Rescue rescue) {
                         : complete && salvage.lost().isEmpty() && lost.names().keyCount() == 0
                                 ? Verdict.DOUBTFUL
                                 : Verdict.PARTIAL;
+        if (rescue.log.restored() && rescue.highestRevision() == 0) {
+            notes.add(
+                    "The cluster was restored from a snapshot, and all keys from that snapshot are"
+                            + " missing. Any backup is probably more complete.");
+        }
         if (!complete) {
             notes.add("Writes after revision %d may be missing.".formatted(replay.revision()));
         }
@@ -162,7 +167,9 @@ record PartialRescue(Rescue rescue) {
         return rescue.result(
                 verdict,
                 ((SnapshotVerdict.Intact) verified).report(),
-                "surviving pages up to revision " + base.revision(),
+                rescue.highestRevision() == 0
+                        ? "no database"
+                        : "surviving pages up to revision " + base.revision(),
                 base.contents().index(),
                 last,
                 new Lost(salvage.lost(), lost.names()),

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -118,8 +119,10 @@ public final class DataDirectory implements Closeable {
     private void read() throws IOException {
         if (Files.isDirectory(path)) {
             // Without access, the directory would seem to be empty.
-            Files.newDirectoryStream(path).close();
-            Files.newDirectoryStream(member(path)).close();
+            path.getFileSystem().provider().checkAccess(path, AccessMode.READ, AccessMode.EXECUTE);
+            path.getFileSystem()
+                    .provider()
+                    .checkAccess(member(path), AccessMode.READ, AccessMode.EXECUTE);
         }
         var snap = member(path).resolve("snap");
         var wal = member(path).resolve("wal");

@@ -256,7 +256,7 @@ public final class Tree {
         public void record(KeyRecord record) {
             if (!afterHole && record.main() > compacted) {
                 contiguous &=
-                        last != null && record.main() == last.main()
+                        (last != null && record.main() == last.main())
                                 ? record.sub() == last.sub() + 1
                                 : record.main() == revision() + 1 && record.sub() == 0;
             }
