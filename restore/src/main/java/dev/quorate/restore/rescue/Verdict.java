@@ -4,9 +4,8 @@ import com.fasterxml.jackson.annotation.JsonValue;
 
 import java.util.Locale;
 
-/// How far rescued data is known to equal the data before the damage, best first. A data directory
-/// stores no hash, so each verdict rests on evidence that `docs/guide/etcd-does-not-start.md`
-/// lists.
+/// The verdict says how far rescued data is known to equal the original, best first. A data
+/// directory stores no hash, so each verdict rests on other evidence.
 public enum Verdict {
     /// A whole database, or a log from the cluster's start, and then a log without a gap.
     EXACT,

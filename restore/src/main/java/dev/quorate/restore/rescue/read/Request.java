@@ -3,8 +3,8 @@ package dev.quorate.restore.rescue.read;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What a log entry asks for (`raft_internal.proto` and `rpc.proto`, the same in etcd 3.4 to 3.7).
-/// Only etcd can tell whether it succeeded.
+/// A decoded request of a log entry (`raft_internal.proto` and `rpc.proto`, the same in etcd 3.4 to
+/// 3.7). Only etcd can tell whether it succeeded.
 ///
 /// @param number the lease ID of a grant or revocation, or the revision of a compaction
 /// @param puts those of both branches of a transaction; likewise `deletes`
