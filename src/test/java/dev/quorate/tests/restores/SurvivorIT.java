@@ -91,7 +91,9 @@ class SurvivorIT {
         var stored = new SpecReader(quorate.home().resolve("store")).readStored(spec).orThrow();
         var delayed = SpecWriter.yaml(stored.withFlags(Map.of("backend-batch-interval", "1h")));
         var file = Files.writeString(quorate.home().resolve("delayed.yaml"), delayed);
-        run("cluster apply -c dev --yes -f " + file).expect(0);
+        run("cluster apply -c dev --yes -f " + file).expect(3);
+        cluster.process("local-1").kill();
+        run("member start dev-1 -c dev --yes").expect(0);
 
         try (var writer = RecordingWriter.to(cluster)) {
             cluster.process("local-1").kill();
