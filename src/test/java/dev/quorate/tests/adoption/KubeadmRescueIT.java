@@ -25,9 +25,7 @@ class KubeadmRescueIT {
     private static final String KUBECTL = "export KUBECONFIG=/etc/kubernetes/admin.conf; ";
     private static final String RESCUE =
             "QUORATE_ETCD_BIN=/opt/etcd quorate dr rescue /var/lib/etcd --to-file /root/rescued.db";
-    private static final String STOP =
-            "mkdir -p /etc/kubernetes/manifests-stopped && mv /etc/kubernetes/manifests/etcd.yaml"
-                    + " /etc/kubernetes/manifests-stopped/";
+    private static final String STOP = "systemctl stop kubelet";
 
     @TempDir private Path directory;
 
