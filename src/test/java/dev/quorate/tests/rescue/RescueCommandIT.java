@@ -7,6 +7,7 @@ import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.PlainMember;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +19,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -48,21 +51,9 @@ class RescueCommandIT {
     @Test
     void printsCommandsThatInstallTheFileForPlainEtcd() throws Exception {
         var directory = young(Damage.DB_RESET);
-        var report =
-                Rescue.command(scratch, directory.path(), "--to-file", file(), "-o", "json")
-                        .expect(0)
-                        .json();
-        var script =
-                report.at("/procedures/etcd")
-                        .valueStream()
-                        .map(JsonNode::asString)
-                        .filter(line -> !line.startsWith("systemctl "))
-                        .collect(Collectors.joining("\n"));
 
-        var shell = new ProcessBuilder("sh", "-ec", script).redirectErrorStream(true).start();
+        rescueAndInstall(directory.path());
 
-        var output = shell.inputReader().readAllAsString();
-        assertThat(shell.waitFor()).as("%s%n%s", script, output).isZero();
         try (var member =
                 PlainMember.create(
                         EtcdTestBinaries.of(VERSION), directory.path().resolveSibling(""))) {
@@ -71,6 +62,57 @@ class RescueCommandIT {
             assertThat(served.keys().equals(truth.keys())).as("etcd serves the true keys").isTrue();
             assertThat(served.revision()).isGreaterThan(truth.revision());
         }
+    }
+
+    @Test
+    @Tag("full")
+    void printsCommandsThatReplaceASeparateLog() throws Exception {
+        var programs = EtcdTestBinaries.of(VERSION);
+        var log = scratch.resolve("log");
+        ServedState truth;
+        try (var member = PlainMember.create(programs, scratch, "--wal-dir=" + log)) {
+            member.put("key");
+            truth = ServedState.read(member.channel());
+        }
+
+        rescueAndInstall(log, scratch.resolve("data"));
+
+        try (var member = PlainMember.create(programs, scratch, "--wal-dir=" + log)) {
+            var served = ServedState.read(member.channel());
+            assertThat(served.keys()).isEqualTo(truth.keys());
+            assertThat(served.revision()).isGreaterThan(truth.revision());
+        }
+        assertThat(log).isDirectoryRecursivelyContaining("glob:**/before-*/*.wal");
+    }
+
+    /// Runs the printed commands for plain etcd, except those for systemd.
+    private void rescueAndInstall(Path... directories) throws Exception {
+        var arguments = new ArrayList<Object>(List.of("--to-file", file(), "-o", "json"));
+        arguments.addAll(List.of(directories));
+        var report =
+                Rescue.command(scratch, arguments.toArray())
+                        .expect(0)
+                        .json();
+        var script =
+                report.at("/procedures/etcd")
+                        .valueStream()
+                        .map(JsonNode::asString)
+                        .filter(line -> !line.startsWith("systemctl "))
+                        .collect(Collectors.joining("\n"));
+        var shell = new ProcessBuilder("sh", "-ec", script).redirectErrorStream(true).start();
+        var output = shell.inputReader().readAllAsString();
+        assertThat(shell.waitFor()).as("%s%n%s", script, output).isZero();
+    }
+
+    @Test
+    @Tag("full")
+    void deletesTheCopiesOfAKilledRun() throws Exception {
+        var copies = Files.createDirectory(scratch.resolve(".rescued.db.rescuing"));
+        Files.writeString(copies.resolve("rescued.db"), "secrets");
+
+        Rescue.command(scratch, young().path(), "--to-file", file()).expect(0);
+
+        assertThat(copies).doesNotExist();
     }
 
     @Test

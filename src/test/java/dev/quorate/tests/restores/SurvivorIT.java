@@ -54,6 +54,7 @@ class SurvivorIT {
     enum Evidence {
         LATER_TERM,
         ARCHIVE,
+        ENCRYPTED_ARCHIVE,
         BACKUP
     }
 
@@ -141,6 +142,8 @@ class SurvivorIT {
         var twoSurvive = evidence == Evidence.LATER_TERM;
         int members = twoSurvive ? 5 : 3;
         var cluster = quorate.create("dev", members, VERSION);
+        var encrypted = evidence == Evidence.ENCRYPTED_ARCHIVE;
+        var identity = encrypted ? " --identity " + cluster.encrypt(quorate.home()) : "";
         var links = PeerLinks.among(cluster);
         int leader = awaitLeader(cluster, -1);
         var others = IntStream.range(0, members).filter(i -> i != leader).boxed().toList();
@@ -150,7 +153,7 @@ class SurvivorIT {
                 var majority = client(cluster, others.getFirst())) {
             common = put(isolated, "common", 1);
             var daemon =
-                    evidence == Evidence.ARCHIVE
+                    evidence == Evidence.ARCHIVE || encrypted
                             ? quorate.start("daemon", "run", "--listen", "off")
                             : null;
             if (daemon != null) {
@@ -176,7 +179,13 @@ class SurvivorIT {
             links.abandon();
         }
 
-        var printed = run(RECOVER).expect(0).err();
+        if (encrypted) {
+            var plan = run(PLAN + " -o json").expect(0).json();
+            assertThat(plan.path("source").asString()).as(plan.toString()).isEqualTo("backup");
+            assertThat(source(plan, "dev-" + (leader + 1)).path("problem").asString())
+                    .contains("cannot be compared with the backups", "--identity");
+        }
+        var printed = run(RECOVER + identity).expect(0).err();
 
         var oldLeader = "dev-%d +local-%1$d +%d +exact".formatted(leader + 1, common);
         assertThat(printed)

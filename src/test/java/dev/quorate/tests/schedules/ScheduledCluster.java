@@ -32,7 +32,6 @@ import java.util.stream.StreamSupport;
 record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (\\w+) ");
-    private static final Pattern RECIPIENT = Pattern.compile("age1\\w+");
     private static final Pattern CREATED_AT = Pattern.compile("\"createdAt\"\\s*:\\s*\"[^\"]+\"");
 
     /// @param cron the snapshot schedule
@@ -60,19 +59,7 @@ record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
     ///
     /// @return the identity file that decrypts them
     Path encrypt(Path directory) throws IOException, InterruptedException {
-        var identity = directory.resolve("identity");
-        assertThat(new ProcessBuilder("age-keygen", "-o", identity.toString()).start().waitFor())
-                .isZero();
-        var recipient = RECIPIENT.matcher(Files.readString(identity)).results().findFirst();
-        var file = cluster.directory().resolve("cluster.yaml");
-        Files.writeString(
-                file,
-                Files.readString(file)
-                        .replace(
-                                "  backup:\n",
-                                "  backup:\n    encryption: {recipients: [%s]}\n"
-                                        .formatted(recipient.orElseThrow().group())));
-        return identity;
+        return cluster.encrypt(directory);
     }
 
     RunningCommand startDaemon() throws IOException {
