@@ -42,9 +42,6 @@ public record DaemonInstaller(AppContext app) {
                     EtcdStateSettings.KEY,
                     EtcdStateSettings.IDENTITY);
 
-    /// A new daemon may have to start the members first, so a failure counts only if it lasts.
-    private static final Duration FAILURE_GRACE = Duration.ofSeconds(15);
-
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     /// Longer than the unit's stop and start timeouts together.
@@ -196,6 +193,7 @@ public record DaemonInstaller(AppContext app) {
 
     private void awaitContact(Duration timeout) throws IOException, InterruptedException {
         var begun = System.nanoTime();
+        var notFailingAt = Duration.ZERO;
         while (true) {
             var properties =
                     systemctl("show", "quorate", "--property=ActiveState,StatusText")
@@ -209,11 +207,12 @@ public record DaemonInstaller(AppContext app) {
                                     .orElse("=")
                                     .split("=", 2)[1]);
             var elapsed = Duration.ofNanos(System.nanoTime() - begun);
+            notFailingAt = status.isFailing() ? notFailingAt : elapsed;
             if (!properties.contains("ActiveState=active")) {
                 throw failure("the daemon exited after it had started");
             } else if (status.isOk()) {
                 return;
-            } else if (status.isFailing() && elapsed.compareTo(FAILURE_GRACE) > 0) {
+            } else if (status.isConfirmedAfter(elapsed.minus(notFailingAt))) {
                 throw failure("the daemon is running, but " + status.detail());
             } else if (elapsed.compareTo(timeout) > 0) {
                 throw failure(

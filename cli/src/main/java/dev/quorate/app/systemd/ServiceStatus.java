@@ -2,6 +2,8 @@ package dev.quorate.app.systemd;
 
 import dev.quorate.Text;
 
+import java.time.Duration;
+
 /// The line that the daemon reports to systemd. `systemctl status` shows it, and `daemon install`
 /// reads it to learn whether the running daemon has reached each cluster and its backup store.
 public record ServiceStatus(String text) {
@@ -35,6 +37,13 @@ public record ServiceStatus(String text) {
 
     public boolean isFailing() {
         return text.startsWith(FAILING);
+    }
+
+    /// Returns whether this is a failure that has lasted long enough to be reported. A new daemon
+    /// may have to start the members first. A timeout gets longer, because a JVM that starts on a
+    /// busy machine causes it too.
+    boolean isConfirmedAfter(Duration lasted) {
+        return isFailing() && lasted.toSeconds() >= (text.contains("timed out") ? 90 : 15);
     }
 
     /// Returns the text without its first word.
