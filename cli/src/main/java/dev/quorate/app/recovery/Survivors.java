@@ -64,35 +64,36 @@ final class Survivors implements Closeable {
 
     /// @param bytes the size of the database, or 0 if it is unknown
     void fetch(Copy copy, long bytes) throws IOException, InterruptedException {
-        RecoverySources.Reader<Optional<RecoverySource>> reader =
+        RecoverySources.Reader<Optional<String>> reader =
                 () -> {
-                    var directory = work.resolve(copy.host(), 2 * bytes);
-                    try (var _ = cluster.progress().task("Copying the data of " + text(copy))) {
-                        Files.createDirectory(directory, DurableFiles.OWNER_DIRECTORY);
-                        cluster.target().fetch(copy, directory.resolve("member"));
-                        if (!DataDirectory.hasData(directory)) {
-                            throw new IOException("it has neither a database nor a log");
-                        }
-                        copies.put(DataDirectory.open(directory), copy);
-                        return Optional.empty();
-                    } catch (IOException | OperatorException failed) {
-                        DurableFiles.deleteTree(directory);
-                        // Data without a log is reported as missing, but may have a database.
-                        if (copy.data() == Data.MISSING
-                                && failed instanceof IOException
-                                && !Thread.currentThread().isInterrupted()) {
-                            throw new IOException("the data is missing", failed);
-                        }
-                        throw failed;
-                    }
+                    copies.put(download(copy, bytes), copy);
+                    return Optional.empty();
                 };
-        attempt(
-                        reader,
-                        problem ->
-                                Optional.of(
-                                        RecoverySource.unusable(
-                                                copy.member(), copy.host(), problem)))
+        attempt(reader, Optional::of)
+                .map(problem -> RecoverySource.unusable(copy.member(), copy.host(), problem))
                 .ifPresent(unusable::add);
+    }
+
+    private DataDirectory download(Copy copy, long bytes) throws IOException, InterruptedException {
+        var directory = work.resolve(copy.host(), 2 * bytes);
+        var task = "Copying the data of %s on host %s".formatted(copy.member(), copy.host());
+        try (var _ = cluster.progress().task(task)) {
+            Files.createDirectory(directory, DurableFiles.OWNER_DIRECTORY);
+            cluster.target().fetch(copy, directory.resolve("member"));
+            if (!DataDirectory.hasData(directory)) {
+                throw new IOException("it has neither a database nor a log");
+            }
+            return DataDirectory.open(directory);
+        } catch (IOException | OperatorException failed) {
+            DurableFiles.deleteTree(directory);
+            // Data without a log is reported as missing, but may have a database.
+            if (copy.data() == Data.MISSING
+                    && failed instanceof IOException
+                    && !Thread.currentThread().isInterrupted()) {
+                throw new IOException("the data is missing", failed);
+            }
+            throw failed;
+        }
     }
 
     /// A problem of this machine must not make an older source look like the best one.
@@ -109,10 +110,6 @@ final class Survivors implements Closeable {
                     }
                     return otherwise.apply(failed.problem());
                 });
-    }
-
-    private static String text(Copy copy) {
-        return "%s on host %s".formatted(copy.member(), copy.host());
     }
 
     /// Returns the lineage of the members' data, if any log shows the cluster ID.
@@ -168,18 +165,16 @@ final class Survivors implements Closeable {
                                 () -> newestBackup(lineage), _ -> Optional.<DataDirectory>empty())
                         .ifPresent(all::add);
             }
-            if (all.size() == 1) {
-                sources.addAll(unusable);
-                return sources;
+            if (all.size() > 1) {
+                var location =
+                        Text.count(related.size(), "host")
+                                + (all.size() > related.size() ? " and a backup" : "");
+                var combined = rescue(COMBINED, location, all, Long.MAX_VALUE, lineage);
+                for (var directory : related) {
+                    combined = RecoverySources.checked(cluster, combined, copy(directory).id());
+                }
+                sources.add(combined);
             }
-            var location =
-                    Text.count(related.size(), "host")
-                            + (all.size() > related.size() ? " and a backup" : "");
-            var combined = rescue(COMBINED, location, all, Long.MAX_VALUE, lineage);
-            for (var directory : related) {
-                combined = RecoverySources.checked(cluster, combined, copy(directory).id());
-            }
-            sources.add(combined);
         }
         sources.addAll(unusable);
         return sources;
@@ -226,59 +221,54 @@ final class Survivors implements Closeable {
             LineageId lineage)
             throws IOException, InterruptedException {
         return attempt(
-                () -> {
-                    var file = work.resolve("%s-on-%s.db".formatted(name, location), 0);
-                    var notes = new ArrayList<String>();
-                    var result = rescue(name, directories, last, file);
-                    if (!majority
-                            && result.uncommittedEntries() > 0
-                            && contradicted(file, result, lineage, notes)) {
-                        long commit =
-                                directories.stream()
-                                        .mapToLong(each -> each.log().commit())
-                                        .max()
-                                        .orElseThrow();
-                        result = rescue(name, directories, commit, file);
-                    }
-                    if (result.empty()) {
-                        throw new IOException(
-                                "no key can be rescued."
-                                        + directories.getFirst().damage().stream()
-                                                .map(found -> " " + found.description())
-                                                .collect(Collectors.joining()));
-                    }
-                    var unchecked =
-                            !notes.isEmpty()
-                                    && backedUp > result.revision() - result.uncommittedEntries();
-                    for (var directory : directories) {
-                        for (var found :
-                                copies.containsKey(directory)
-                                        ? directory.damage()
-                                        : List.<Damage>of()) {
-                            if (result.verdict() != Verdict.EXACT
-                                    || found.kind() == Damage.Kind.CORRUPT_ALARM) {
-                                notes.add(copy(directory).member() + ": " + found.description());
-                            }
-                        }
-                    }
-                    var source =
-                            RecoverySource.rescued(
-                                    name,
-                                    location,
-                                    result,
-                                    new Point(new RestoreTarget.File(file), lineage),
-                                    notes);
-                    return unchecked
-                            ? source.withProblem(
-                                    "its last writes cannot be compared with the backups; pass"
-                                            + " --identity, or use recover-quorum --from")
-                            : directories.stream().anyMatch(DataDirectory::declaredCorrupt)
-                                    ? source.withProblem(
-                                            "has a CORRUPT alarm; used only with recover-quorum"
-                                                    + " --from")
-                                    : source;
-                },
+                () -> source(name, location, directories, last, lineage),
                 problem -> RecoverySource.unusable(name, location, problem));
+    }
+
+    private RecoverySource source(
+            String name,
+            String location,
+            List<DataDirectory> directories,
+            long last,
+            LineageId lineage)
+            throws IOException, InterruptedException {
+        var file = work.resolve("%s-on-%s.db".formatted(name, location), 0);
+        var notes = new ArrayList<String>();
+        var result = rescue(name, directories, last, file);
+        if (!majority
+                && result.uncommittedEntries() > 0
+                && contradicted(file, result, lineage, notes)) {
+            long commit =
+                    directories.stream().mapToLong(each -> each.log().commit()).max().orElseThrow();
+            result = rescue(name, directories, commit, file);
+        }
+        if (result.empty()) {
+            throw new IOException(
+                    "no key can be rescued."
+                            + directories.getFirst().damage().stream()
+                                    .map(found -> " " + found.description())
+                                    .collect(Collectors.joining()));
+        }
+        var unchecked =
+                !notes.isEmpty() && backedUp > result.revision() - result.uncommittedEntries();
+        for (var directory : directories.stream().filter(copies::containsKey).toList()) {
+            for (var found : directory.damage()) {
+                if (result.verdict() != Verdict.EXACT
+                        || found.kind() == Damage.Kind.CORRUPT_ALARM) {
+                    notes.add(copy(directory).member() + ": " + found.description());
+                }
+            }
+        }
+        var point = new Point(new RestoreTarget.File(file), lineage);
+        var source = RecoverySource.rescued(name, location, result, point, notes);
+        if (unchecked) {
+            return source.withProblem(
+                    "its last writes cannot be compared with the backups; pass --identity, or use"
+                            + " recover-quorum --from");
+        }
+        return directories.stream().anyMatch(DataDirectory::declaredCorrupt)
+                ? source.withProblem("has a CORRUPT alarm; used only with recover-quorum --from")
+                : source;
     }
 
     private RescueResult rescue(String name, List<DataDirectory> directories, long last, Path file)

@@ -69,7 +69,7 @@ public final class RescueService implements Closeable {
             return service;
         } catch (InternalError fault) {
             service.close();
-            throw DataDirectory.unreadable(fault);
+            throw Rescue.unreadable(fault);
         } catch (Throwable failed) {
             service.close();
             throw failed;
@@ -123,12 +123,9 @@ public final class RescueService implements Closeable {
         try (var work = new TemporaryDirectory(temporary);
                 var _ = progress.interruptible(UNCHANGED)) {
             var written = work.resolve("rescued.db", 0);
-            var result =
-                    run(
-                            new Rescue.Options(
-                                    minor, () -> etcd, includeDoubtful, Long.MAX_VALUE, work),
-                            written,
-                            progress);
+            var options =
+                    new Rescue.Options(minor, () -> etcd, includeDoubtful, Long.MAX_VALUE, work);
+            var result = run(options, written, progress);
             if (result.empty()) {
                 long doubtful = result.doubtful().names().keyCount();
                 throw new OperatorException(
@@ -160,16 +157,9 @@ public final class RescueService implements Closeable {
             throws IOException, InterruptedException {
         var file = work.resolve("rescued.db", 0);
         var minor = minor(Optional.empty(), progress);
+        Rescue.Binaries etcd = () -> binaries(minor, progress);
         var result =
-                run(
-                        new Rescue.Options(
-                                minor,
-                                () -> binaries(minor, progress),
-                                false,
-                                Long.MAX_VALUE,
-                                work),
-                        file,
-                        progress);
+                run(new Rescue.Options(minor, etcd, false, Long.MAX_VALUE, work), file, progress);
         var directory = directories.getFirst();
         var damage =
                 diagnosis().damage().stream()

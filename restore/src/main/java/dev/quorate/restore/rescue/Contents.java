@@ -1,9 +1,5 @@
 package dev.quorate.restore.rescue;
 
-import static dev.quorate.backup.snapshot.bolt.BucketName.ALARM;
-import static dev.quorate.backup.snapshot.bolt.BucketName.AUTH;
-import static dev.quorate.backup.snapshot.bolt.BucketName.AUTH_ROLES;
-import static dev.quorate.backup.snapshot.bolt.BucketName.AUTH_USERS;
 import static dev.quorate.backup.snapshot.bolt.BucketName.CLUSTER;
 import static dev.quorate.backup.snapshot.bolt.BucketName.KEY;
 import static dev.quorate.backup.snapshot.bolt.BucketName.LEASE;
@@ -11,6 +7,7 @@ import static dev.quorate.backup.snapshot.bolt.BucketName.META;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.backup.snapshot.bolt.DatabaseWriter;
 import dev.quorate.backup.snapshot.bolt.DatabaseWriter.BucketContent;
 import dev.quorate.backup.snapshot.bolt.PageScanner;
@@ -18,7 +15,6 @@ import dev.quorate.backup.snapshot.bolt.TreeWriter;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.restore.rescue.read.Bytes;
-import dev.quorate.restore.rescue.read.Database;
 import dev.quorate.restore.rescue.read.KeyRecord;
 import dev.quorate.restore.rescue.read.Message;
 import dev.quorate.restore.rescue.read.Tree;
@@ -48,9 +44,6 @@ record Contents(
         Map<String, Tree> sources,
         NavigableSet<Long> leases) {
 
-    /// The buckets besides `key` that a replay depends on.
-    static final String[] STATE = {LEASE, ALARM, AUTH, AUTH_USERS, AUTH_ROLES};
-
     private static final int PAGE_BYTES = 4096;
     private static final long DEFAULT_TTL_SECONDS = 3600;
 
@@ -61,23 +54,18 @@ record Contents(
     /// Returns a whole tree. etcd completes an unfinished compaction when it starts.
     static Contents of(Tree tree) {
         var sources = new HashMap<String, Tree>();
-        Database.BUCKETS.forEach(name -> sources.put(name, tree));
+        BucketName.ALL.forEach(name -> sources.put(name, tree));
+        PageScanner.Holes holes =
+                (_, _) -> {
+                    throw new IOException("the database changed");
+                };
         BucketContent keys =
                 out ->
                         tree.walk(
                                 PageScanner.LOWEST,
                                 PageScanner.HIGHEST,
-                                new Tree.KeyVisitor() {
-                                    @Override
-                                    public void record(KeyRecord record) throws IOException {
-                                        record.writeTo(out);
-                                    }
-
-                                    @Override
-                                    public void hole(byte[] from, byte[] below) throws IOException {
-                                        throw new IOException("the database changed");
-                                    }
-                                });
+                                record -> record.writeTo(out),
+                                holes);
         return new Contents(tree.index(), 0, keys, sources, noLeases());
     }
 
@@ -94,7 +82,7 @@ record Contents(
                 var writer = new DatabaseWriter(channel, PAGE_BYTES)) {
             // The keys come first, because writing them can add leases.
             writer.bucket(KEY, 0, keys);
-            for (var name : Database.BUCKETS) {
+            for (var name : BucketName.ALL) {
                 if (!name.equals(KEY)) {
                     writer.bucket(name, 0, out -> write(name, out, version));
                 }

@@ -1,6 +1,7 @@
 package dev.quorate.restore.rescue;
 
 import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.restore.rescue.RescueResult.Doubtful;
 import dev.quorate.restore.rescue.RescueResult.Lost;
@@ -37,7 +38,7 @@ record ExactRescue(Rescue rescue) {
                 result = fromTree(deferred);
                 deferred = null;
             }
-            if (result.isEmpty() && tree.keys().holes() == 0 && tree.readable(Contents.STATE)) {
+            if (result.isEmpty() && tree.keys().holes() == 0 && tree.readable(BucketName.STATE)) {
                 var candidate = Candidate.of(tree, rescue.log);
                 if (candidate.lacksPut() || !candidate.plausible(rescue.log, rescue.members)) {
                     continue;
@@ -61,14 +62,10 @@ record ExactRescue(Rescue rescue) {
             }
         }
         result = deferred == null ? result : fromTree(deferred);
-        return result.isPresent() || !rescue.log.fromStart() || rescue.reach(0) < wanted
+        long last = rescue.reach(0);
+        return result.isPresent() || !rescue.log.fromStart() || last < wanted
                 ? result
-                : exact(
-                        Contents.empty(),
-                        1,
-                        rescue.reach(0),
-                        true,
-                        "the log since the cluster began");
+                : exact(Contents.empty(), 1, last, true, "the log since the cluster began");
     }
 
     private Optional<RescueResult> fromTree(Candidate candidate)
@@ -87,27 +84,19 @@ record ExactRescue(Rescue rescue) {
     private Optional<RescueResult> exact(
             Contents base, long revision, long last, boolean unconfirmed, String source)
             throws IOException, InterruptedException {
-        try (var replay =
-                Replay.run(
-                        base,
-                        revision,
-                        () -> rescue.requests(base.index(), last),
-                        rescue.options,
-                        rescue.bytes())) {
+        try (var replay = Replay.run(rescue, base, revision, last, _ -> true)) {
             // Free pages of a restored database can have later revisions of the original cluster.
-            if (!rescue.log.restored() || unconfirmed) {
+            boolean comparable = !rescue.log.restored() || unconfirmed;
+            if (comparable) {
                 replay.check().compare(rescue.databases);
             }
             boolean complete = rescue.reachesEnd(last);
-            boolean behind =
-                    rescue.highestRevision() > replay.revision()
-                            && (!rescue.log.restored() || unconfirmed);
+            boolean behind = rescue.highestRevision() > replay.revision() && comparable;
             if (replay.check().firstMismatch() < Long.MAX_VALUE
                     || (complete && behind && unconfirmed)) {
                 return Optional.empty();
             }
-            if (!(replay.writeTo(rescue.file, last, rescue.options.version())
-                            instanceof SnapshotVerdict.Intact(var report))
+            if (!(replay.writeHistory() instanceof SnapshotVerdict.Intact(var report))
                     || report.warnings().stream()
                             .map(Corruption::kind)
                             .anyMatch(Corruption.Kind.HISTORY_INCONSISTENT::equals)) {

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.BiPredicate;
 
 /// Fills holes with the records of any leaves in the files, in one ascending pass.
 ///
@@ -25,16 +26,6 @@ final class LoosePages {
     private static final int LEAVES_MAX = 2_000_000;
     private static final int OPEN_RECORDS_MAX = 200_000;
     private static final int RANGES_MAX = 10_000;
-
-    /// Receives a record.
-    interface Sink {
-        void accept(KeyRecord record) throws IOException;
-    }
-
-    /// Tells whether a range of revisions, both inclusive, is of interest.
-    interface Filter {
-        boolean overlaps(long first, long last);
-    }
 
     private record Leaf(Database database, int page, long main, long sub) {}
 
@@ -48,14 +39,15 @@ final class LoosePages {
     /// Whether a leaf spans the revisions between the last record and the next.
     private boolean spanned;
 
-    LoosePages(List<Database> databases, Filter holes) {
+    /// @param holes tells whether a range of revisions, both inclusive, overlaps a hole
+    LoosePages(List<Database> databases, BiPredicate<Long, Long> holes) {
         for (var database : databases) {
             for (int page = 0;
                     page < database.pages().pages() && leaves.size() < LEAVES_MAX;
                     page++) {
                 var records = database.leaf(page, 0);
                 if (!records.isEmpty()
-                        && holes.overlaps(records.getFirst().main(), records.getLast().main())) {
+                        && holes.test(records.getFirst().main(), records.getLast().main())) {
                     var first = records.getFirst();
                     leaves.add(new Leaf(database, page, first.main(), first.sub()));
                 }
@@ -74,7 +66,7 @@ final class LoosePages {
     }
 
     /// Passes on the records of the next hole.
-    void fill(byte[] from, byte[] below, Sink sink) throws IOException {
+    void fill(byte[] from, byte[] below, KeyRecord.Sink sink) throws IOException {
         var start = Bytes.of(from);
         var end = Bytes.of(below);
         KeyRecord previous = null;

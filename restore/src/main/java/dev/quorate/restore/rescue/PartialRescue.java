@@ -11,12 +11,13 @@ import dev.quorate.restore.rescue.RescueResult.Doubtful;
 import dev.quorate.restore.rescue.RescueResult.Lost;
 import dev.quorate.restore.rescue.RescueResult.NameList;
 import dev.quorate.restore.rescue.read.Bytes;
-import dev.quorate.restore.rescue.read.Request.Kind;
+import dev.quorate.restore.rescue.read.RaftLog;
 import dev.quorate.restore.rescue.read.Tree;
 
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /// Replays the log on a [Salvage]. An early anchor refills more holes, but its base lacks more
 /// keys, so later anchors are tried if the replay goes wrong.
@@ -39,6 +40,14 @@ record PartialRescue(Rescue rescue) {
             }
         }
         var salvage = new Salvage(plausible, rescue.databases, rescue.log, rescue.arena);
+        // Without compactions, the whole replay can be compared.
+        Predicate<RaftLog.Entry> wanted =
+                entry ->
+                        switch (entry.request().kind()) {
+                            case COMPACTION -> false;
+                            case AUTH_CHANGE -> entry.index() > salvage.authIndex();
+                            default -> true;
+                        };
         var anchor = salvage.early();
         for (int attempt = 1; ; attempt++) {
             var start =
@@ -48,30 +57,12 @@ record PartialRescue(Rescue rescue) {
                                     Math.max(1, rescue.highestRevision()) + 1));
             var base = salvage.base(start);
             long last = rescue.reach(start.index() - 1);
-            long authIndex = salvage.authIndex();
-            // Without compactions, the whole replay can be compared.
-            try (var replay =
-                    Replay.run(
-                            base.contents(),
-                            base.revision(),
-                            () ->
-                                    rescue.requests(start.index() - 1, last)
-                                            .filter(entry -> {
-                                                var kind = entry.request().kind();
-                                                return kind != Kind.COMPACTION
-                                                        && (kind != Kind.AUTH_CHANGE
-                                                                || entry.index() > authIndex);
-                                            }),
-                            rescue.options,
-                            rescue.bytes())) {
+            try (var replay = Replay.run(rescue, base.contents(), base.revision(), last, wanted)) {
                 var check = replay.check();
                 check.compare(rescue.databases);
+                long compared = Math.min(rescue.highestRevision(), replay.revision());
                 salvage.anchors()
-                        .between(
-                                Math.max(
-                                        base.revision(),
-                                        Math.min(rescue.highestRevision(), replay.revision())),
-                                last)
+                        .between(Math.max(base.revision(), compared), last)
                         .forEach(at ->
                                 check.compare(
                                         rescue.log.find(at.index()).orElseThrow(), at.revision()));
@@ -94,30 +85,24 @@ record PartialRescue(Rescue rescue) {
             throws IOException, InterruptedException {
         var lost = new NameList();
         var doubtful = new NameList();
-        var verified =
-                replay.writeKeysTo(
-                        rescue.file,
-                        last,
-                        rescue.options.version(),
-                        (entry, position) -> {
-                            if (entry.valueLength() == Placeholders.MARK.length()
-                                    && new String(entry.value(), ISO_8859_1)
-                                            .equals(Placeholders.MARK)) {
-                                if (!new String(entry.key(), ISO_8859_1)
-                                        .startsWith(Placeholders.MARK)) {
-                                    lost.add(entry.key());
-                                }
-                                return false;
-                            }
-                            if (entry.version() > 0
-                                    && (base.doubtful().get((int) position)
-                                            || base.guessed()
-                                                    .contains(Bytes.of(entry.key()).hash(0)))) {
-                                doubtful.add(entry.key());
-                                return rescue.options.includeDoubtful();
-                            }
-                            return true;
-                        });
+        Replay.Filter filter =
+                (entry, position) -> {
+                    if (entry.valueLength() == Placeholders.MARK.length()
+                            && new String(entry.value(), ISO_8859_1).equals(Placeholders.MARK)) {
+                        if (!new String(entry.key(), ISO_8859_1).startsWith(Placeholders.MARK)) {
+                            lost.add(entry.key());
+                        }
+                        return false;
+                    }
+                    if (entry.version() > 0
+                            && (base.doubtful().get((int) position)
+                                    || base.guessed().contains(Bytes.of(entry.key()).hash(0)))) {
+                        doubtful.add(entry.key());
+                        return rescue.options.includeDoubtful();
+                    }
+                    return true;
+                };
+        var verified = replay.writeKeys(filter);
         if (verified instanceof SnapshotVerdict.Corrupt(var findings)) {
             throw new OperatorException(
                     Failure.MISMATCH,

@@ -134,15 +134,7 @@ final class Placeholders implements AutoCloseable {
     void choose(Anchors anchors, LongPredicate lost, boolean leasesLost) throws IOException {
         long revision = anchor.revision();
         try (var known = new LongTable()) {
-            for (int at = 0;
-                    at < log.size()
-                            && chosen.size()
-                                            + leases.size()
-                                            + unlikely.size()
-                                            + guesses.size()
-                                            + unproven.size()
-                                    < COUNT_MAX;
-                    at++) {
+            for (int at = 0; at < log.size() && count() < COUNT_MAX; at++) {
                 var entry = log.get(at);
                 var request = entry.request();
                 long lease = request.number();
@@ -179,6 +171,10 @@ final class Placeholders implements AutoCloseable {
             }
         }
         settle(guesses.size(), false);
+    }
+
+    private int count() {
+        return chosen.size() + leases.size() + unlikely.size() + guesses.size() + unproven.size();
     }
 
     /// Returns whether a put, delete or transaction creates a revision, unless that is a guess.

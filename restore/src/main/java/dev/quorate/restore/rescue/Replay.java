@@ -3,6 +3,7 @@ package dev.quorate.restore.rescue;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.BucketName;
+import dev.quorate.backup.snapshot.bolt.DatabaseWriter.BucketContent;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.mvcc.Compaction;
 import dev.quorate.backup.snapshot.mvcc.Entry;
@@ -20,14 +21,15 @@ import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 
 /// The database that results from applying log entries to a base. Closing it deletes its files.
 final class Replay implements Closeable {
 
     private final Arena arena = Arena.ofConfined();
+    private final Rescue rescue;
     private final Contents base;
+    private final long last;
     private final Path directory;
     private final SnapshotFile file;
     private final Tree tree;
@@ -40,8 +42,12 @@ final class Replay implements Closeable {
         boolean keeps(Entry entry, long position) throws IOException;
     }
 
-    private Replay(Contents base, long revision, Path directory, Path database) throws IOException {
+    private Replay(
+            Rescue rescue, Contents base, long revision, long last, Path directory, Path database)
+            throws IOException {
+        this.rescue = rescue;
         this.base = base;
+        this.last = last;
         this.directory = directory;
         this.file = SnapshotFile.open(database);
         this.tree = Database.open(database, arena).current().orElseThrow();
@@ -51,31 +57,24 @@ final class Replay implements Closeable {
     /// Starts etcd only if there are entries.
     ///
     /// @param revision the revision of the base
-    /// @param bytes an estimate of the size of the result
+    /// @param last the last log entry to replay
     static Replay run(
-            Contents base,
-            long revision,
-            Supplier<Stream<RaftLog.Entry>> entries,
-            Rescue.Options options,
-            long bytes)
+            Rescue rescue, Contents base, long revision, long last, Predicate<RaftLog.Entry> wanted)
             throws IOException, InterruptedException {
-        var directory = options.work().resolve("replay", 2 * bytes);
+        var options = rescue.options;
+        var directory = options.work().resolve("replay", 2 * rescue.bytes());
         DurableFiles.deleteTree(directory);
         var database = Files.createDirectory(directory).resolve("base.db");
         // An index of 0 would mark the database as new.
-        new Contents(
-                        Math.max(1, base.index()),
-                        base.compacted(),
-                        base.keys(),
-                        base.sources(),
-                        base.leases())
+        long index = Math.max(1, base.index());
+        new Contents(index, base.compacted(), base.keys(), base.sources(), base.leases())
                 .writeTo(database, options.version());
-        if (entries.get().findAny().isPresent()) {
-            database =
-                    new ScratchEtcd(options.etcd().get(), directory.resolve("etcd"))
-                            .replay(database, entries.get().map(RaftLog.Entry::data));
+        if (rescue.requests(base.index(), last).anyMatch(wanted)) {
+            var requests = rescue.requests(base.index(), last).filter(wanted);
+            var etcd = new ScratchEtcd(options.etcd().get(), directory.resolve("etcd"));
+            database = etcd.replay(database, requests.map(RaftLog.Entry::data));
         }
-        return new Replay(base, revision, directory, database);
+        return new Replay(rescue, base, revision, last, directory, database);
     }
 
     ReplayCheck check() {
@@ -88,24 +87,16 @@ final class Replay implements Closeable {
 
     /// Writes the result with its history, and verifies it. An unfinished compaction is completed,
     /// so that the same input always gives the same file.
-    SnapshotVerdict writeTo(Path target, long index, String version)
-            throws IOException, InterruptedException {
-        return writeTo(target, index, version, tree.compacted(), false, (_, _) -> true);
+    SnapshotVerdict writeHistory() throws IOException, InterruptedException {
+        return write(tree.compacted(), false, (_, _) -> true);
     }
 
     /// Writes only the current keys that a filter accepts, and verifies the result.
-    SnapshotVerdict writeKeysTo(Path target, long index, String version, Filter filter)
-            throws IOException, InterruptedException {
-        return writeTo(target, index, version, revision(), true, filter);
+    SnapshotVerdict writeKeys(Filter filter) throws IOException, InterruptedException {
+        return write(revision(), true, filter);
     }
 
-    private SnapshotVerdict writeTo(
-            Path target,
-            long index,
-            String version,
-            long compacted,
-            boolean salvaged,
-            Filter filter)
+    private SnapshotVerdict write(long compacted, boolean salvaged, Filter filter)
             throws IOException, InterruptedException {
         boolean compacts = salvaged || compacted > tree.finished();
         var compaction = new Compaction(compacts ? compacted : 0, TombstoneRule.KEPT, false);
@@ -113,33 +104,30 @@ final class Replay implements Closeable {
                 new HashKvReader(new FileHistory(file.contents()), file.seed())
                         .newestPuts(compaction.revision(), arena);
         var sources = new HashMap<String, Tree>();
-        Stream.of(Contents.STATE).forEach(name -> sources.put(name, tree));
+        BucketName.STATE.forEach(name -> sources.put(name, tree));
         // An alarm would make the restored cluster refuse writes.
         sources.remove(BucketName.ALARM);
         if (base.sources().containsKey(BucketName.META)) {
             sources.put(BucketName.META, base.sources().get(BucketName.META));
         }
         var leases = Contents.noLeases();
-        Files.deleteIfExists(target);
-        new Contents(
-                        index,
-                        compacted,
-                        out -> {
-                            var entry = file.entries();
-                            for (long position = 1; entry.next(); position++) {
-                                if (compaction.keeps(entry, position, newest)
-                                        && filter.keeps(entry, position)) {
-                                    check.write(entry, out);
-                                    if (salvaged && entry.lease() != 0) {
-                                        leases.add(entry.lease());
-                                    }
-                                }
+        BucketContent keys =
+                out -> {
+                    var entry = file.entries();
+                    for (long position = 1; entry.next(); position++) {
+                        if (compaction.keeps(entry, position, newest)
+                                && filter.keeps(entry, position)) {
+                            check.write(entry, out);
+                            if (salvaged && entry.lease() != 0) {
+                                leases.add(entry.lease());
                             }
-                        },
-                        sources,
-                        leases)
-                .writeTo(target, version);
-        try (var written = SnapshotFile.open(target)) {
+                        }
+                    }
+                };
+        Files.deleteIfExists(rescue.file);
+        new Contents(last, compacted, keys, sources, leases)
+                .writeTo(rescue.file, rescue.options.version());
+        try (var written = SnapshotFile.open(rescue.file)) {
             return written.verify(TrailerRule.REQUIRED);
         }
     }

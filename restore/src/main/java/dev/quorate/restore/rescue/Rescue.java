@@ -1,11 +1,13 @@
 package dev.quorate.restore.rescue;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.bolt.BucketName;
+import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.restore.rescue.RescueResult.Doubtful;
 import dev.quorate.restore.rescue.RescueResult.Lost;
@@ -81,8 +83,19 @@ public final class Rescue {
             var whole = new ExactRescue(rescue).run();
             return whole.isPresent() ? whole.get() : new PartialRescue(rescue).run();
         } catch (InternalError fault) {
-            throw DataDirectory.unreadable(fault);
+            throw unreadable(fault);
         }
+    }
+
+    /// Explains a fault in a mapped file, and rethrows any other error.
+    public static OperatorException unreadable(InternalError fault) {
+        return new OperatorException(
+                Failure.HOST_ACCESS,
+                ErrorCode.IO_ERROR,
+                "cannot read a data directory: the disk has failed, or a file was truncated",
+                "Nothing was changed.",
+                "stop etcd, copy the directory with ddrescue or cp, and use the copy",
+                FileBytes.truncated(fault));
     }
 
     long reach(long index) {

@@ -9,6 +9,7 @@ import static dev.quorate.backup.snapshot.bolt.BucketName.META;
 import static dev.quorate.restore.rescue.read.KeyRecord.REVISION_MAX;
 
 import dev.quorate.backup.snapshot.bolt.PageScanner;
+import dev.quorate.backup.snapshot.bolt.PageScanner.Holes;
 import dev.quorate.backup.snapshot.bolt.TreeWriter;
 import dev.quorate.restore.rescue.Anchors.Anchor;
 import dev.quorate.restore.rescue.RescueResult.Range;
@@ -77,7 +78,7 @@ final class Salvage {
                             List.of(LEASE),
                             List.of(ALARM),
                             List.of(AUTH, AUTH_USERS, AUTH_ROLES))) {
-                if (tree.readable(group.toArray(String[]::new))) {
+                if (tree.readable(group)) {
                     group.forEach(name -> sources.put(name, tree));
                 }
             }
@@ -240,26 +241,14 @@ final class Salvage {
         void accept(KeyRecord record, boolean certain) throws IOException;
     }
 
-    private interface Hole {
-        void accept(byte[] from, byte[] below) throws IOException;
-    }
-
     private void records(byte[] end, Sink sink) throws IOException {
         loose.rewind();
-        fill(
-                0,
-                PageScanner.LOWEST,
-                end,
-                sink,
-                (from, below) ->
-                        loose.fill(
-                                from,
-                                below,
-                                record -> sink.accept(record, record.main() > compacted)));
+        KeyRecord.Sink found = record -> sink.accept(record, record.main() > compacted);
+        fill(0, PageScanner.LOWEST, end, sink, (from, below) -> loose.fill(from, below, found));
     }
 
     /// Passes on the records of a range from one tree, and leaves its holes to the next.
-    private void fill(int number, byte[] from, byte[] below, Sink sink, Hole open)
+    private void fill(int number, byte[] from, byte[] below, Sink sink, Holes open)
             throws IOException {
         if (Arrays.compareUnsigned(from, below) >= 0) {
             return;
@@ -274,29 +263,23 @@ final class Salvage {
                 tree.finished() < compacted && trees.getFirst().keys().holes() > 0 ? compacted : 0;
         var start = Bytes.of(from);
         var end = Bytes.of(below);
-        var visitor =
-                new Tree.KeyVisitor() {
-                    @Override
-                    public void record(KeyRecord record) throws IOException {
-                        if (record.name().compareTo(start) >= 0
-                                && record.name().compareTo(end) < 0) {
-                            sink.accept(record, record.main() > doubtfulUpTo);
-                        }
+        KeyRecord.Sink records =
+                record -> {
+                    if (record.name().compareTo(start) >= 0 && record.name().compareTo(end) < 0) {
+                        sink.accept(record, record.main() > doubtfulUpTo);
                     }
-
-                    @Override
-                    public void hole(byte[] first, byte[] next) throws IOException {
+                };
+        Holes holes =
+                (first, next) ->
                         fill(
                                 number + 1,
                                 Arrays.compareUnsigned(first, from) > 0 ? first : from,
                                 Arrays.compareUnsigned(next, below) < 0 ? next : below,
                                 sink,
                                 open);
-                    }
-                };
-        tree.walk(from, below, visitor);
+        tree.walk(from, below, records, holes);
         if (!tree.keys().endsInHole()) {
-            visitor.hole(KeyRecord.name(tree.keys().revision() + 1, 0), PageScanner.HIGHEST);
+            holes.accept(KeyRecord.name(tree.keys().revision() + 1, 0), PageScanner.HIGHEST);
         }
     }
 

@@ -18,7 +18,6 @@ import dev.quorate.restore.rescue.read.Message;
 import dev.quorate.restore.rescue.read.WalFile;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,10 +121,9 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
     }
 
     private OperatorException failed(String reason, Path log) throws IOException {
-        try (var in = new RandomAccessFile(log.toFile(), "r")) {
-            var tail = new byte[(int) Math.min(in.length(), LOG_TAIL_BYTES)];
-            in.seek(in.length() - tail.length);
-            in.readFully(tail);
+        try (var in = Files.newInputStream(log)) {
+            in.skipNBytes(Math.max(0, Files.size(log) - LOG_TAIL_BYTES));
+            var tail = in.readNBytes(LOG_TAIL_BYTES);
             var lines = HostFacts.logLines(new String(tail, StandardCharsets.UTF_8));
             return new OperatorException(
                     Failure.FAILED,

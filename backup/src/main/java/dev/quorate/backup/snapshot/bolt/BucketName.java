@@ -16,6 +16,23 @@ public final class BucketName {
     public static final String MEMBERS_REMOVED = "members_removed";
     public static final String META = "meta";
 
+    /// All buckets, in the order of their names.
+    public static final List<String> ALL =
+            List.of(
+                    ALARM,
+                    AUTH,
+                    AUTH_ROLES,
+                    AUTH_USERS,
+                    CLUSTER,
+                    KEY,
+                    LEASE,
+                    MEMBERS,
+                    MEMBERS_REMOVED,
+                    META);
+
+    /// The buckets besides `key` that decide the outcome of a request.
+    public static final List<String> STATE = List.of(LEASE, ALARM, AUTH, AUTH_USERS, AUTH_ROLES);
+
     /// The buckets that every etcd version creates at startup.
     static final List<String> REQUIRED = List.of(AUTH, KEY, LEASE, MEMBERS, META);
 

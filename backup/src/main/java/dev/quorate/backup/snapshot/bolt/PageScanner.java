@@ -37,15 +37,18 @@ public final class PageScanner {
     private final FileBytes bytes;
     private final long pageBytes;
 
-    /// Receives the parts of a bucket in key order.
-    public interface Visitor {
-
-        /// Returns false if the records cannot belong to the bucket, which makes the leaf a hole.
-        boolean leaf(LeafPage leaf) throws IOException;
-
-        /// Receives a range of keys, from inclusive to exclusive, whose page is unusable.
-        void hole(byte[] from, byte[] below) throws IOException;
+    /// Returns false if the records cannot belong to the bucket, which makes the leaf a hole.
+    public interface Leaves {
+        boolean accept(LeafPage leaf) throws IOException;
     }
+
+    /// Receives a range of keys, from inclusive to exclusive, whose page is unusable.
+    public interface Holes {
+        void accept(byte[] from, byte[] below) throws IOException;
+    }
+
+    @SuppressWarnings("ArrayRecordComponent")
+    private record Walk(byte[] from, byte[] below, Leaves leaves, Holes holes) {}
 
     /// Takes the page size from a meta page, or else from the size at which most pages have their
     /// own ID.
@@ -113,11 +116,11 @@ public final class PageScanner {
                 && bytes.compare(offset, key.length, FileBytes.of(key), 0, key.length) == 0;
     }
 
-    /// Visits the leaves and holes of a bucket that overlap a range of keys.
-    public void walk(BucketHeader bucket, byte[] from, byte[] below, Visitor visitor)
+    /// Visits the leaves and holes of a bucket that overlap a range of keys, in key order.
+    public void walk(BucketHeader bucket, byte[] from, byte[] below, Leaves leaves, Holes holes)
             throws IOException {
         if (!bucket.inline()) {
-            visit(bucket.rootPage(), KeyRange.ALL, 0, from, below, visitor);
+            visit(bucket.rootPage(), KeyRange.ALL, 0, new Walk(from, below, leaves, holes));
             return;
         }
         long offset = bucket.inlineOffset();
@@ -126,8 +129,8 @@ public final class PageScanner {
                                 && bytes.unsignedShort(offset + PAGE_FLAGS) == FLAG_LEAF
                         ? load(offset, bucket.end(), KeyRange.ALL)
                         : null;
-        if (leaf == null || !visitor.leaf(leaf)) {
-            visitor.hole(LOWEST, HIGHEST);
+        if (leaf == null || !leaves.accept(leaf)) {
+            holes.accept(LOWEST, HIGHEST);
         }
     }
 
@@ -136,28 +139,27 @@ public final class PageScanner {
         return BucketHeader.read(bytes, name, offset, length);
     }
 
-    private void visit(
-            long page, KeyRange range, int depth, byte[] from, byte[] below, Visitor visitor)
-            throws IOException {
+    private void visit(long page, KeyRange range, int depth, Walk walk) throws IOException {
         var first = key(range.from(), range.fromLength(), LOWEST);
         var next = key(range.below(), range.belowLength(), HIGHEST);
-        if (Arrays.compareUnsigned(next, from) <= 0 || Arrays.compareUnsigned(first, below) >= 0) {
+        if (Arrays.compareUnsigned(next, walk.from) <= 0
+                || Arrays.compareUnsigned(first, walk.below) >= 0) {
             return;
         }
         if (depth == 0 || (depth < PageLayout.DEPTH_MAX && beginsWith(page, first))) {
             var leaf = has(page, FLAG_LEAF) ? load(page, range) : null;
-            if (leaf != null && visitor.leaf(leaf)) {
+            if (leaf != null && walk.leaves.accept(leaf)) {
                 return;
             }
             var branch = has(page, FLAG_BRANCH) ? branch(page, range) : null;
             if (branch != null) {
                 while (branch.advance()) {
-                    visit(branch.child(), branch.childRange(), depth + 1, from, below, visitor);
+                    visit(branch.child(), branch.childRange(), depth + 1, walk);
                 }
                 return;
             }
         }
-        visitor.hole(first, next);
+        walk.holes.accept(first, next);
     }
 
     private byte[] key(long offset, long length, byte[] unbounded) {

@@ -48,7 +48,6 @@ public final class DataDirectory implements Closeable {
     private final List<Damage> damage = new ArrayList<>();
     private final Map<Path, FileTime> modified = new HashMap<>();
     private Optional<String> snapVersion = Optional.empty();
-
     private boolean declaredCorrupt;
 
     private DataDirectory(Path path) {
@@ -85,17 +84,6 @@ public final class DataDirectory implements Closeable {
                 .toList();
     }
 
-    /// Explains a fault in a mapped file, and rethrows any other error.
-    public static OperatorException unreadable(InternalError fault) {
-        return new OperatorException(
-                Failure.HOST_ACCESS,
-                ErrorCode.IO_ERROR,
-                "cannot read a data directory: the disk has failed, or a file was truncated",
-                "Nothing was changed.",
-                "stop etcd, copy the directory with ddrescue or cp, and use the copy",
-                FileBytes.truncated(fault));
-    }
-
     private static Path member(Path path) {
         return Files.isDirectory(path.resolve("member")) ? path.resolve("member") : path;
     }
@@ -119,10 +107,9 @@ public final class DataDirectory implements Closeable {
     private void read() throws IOException {
         if (Files.isDirectory(path)) {
             // Without access, the directory would seem to be empty.
-            path.getFileSystem().provider().checkAccess(path, AccessMode.READ, AccessMode.EXECUTE);
-            path.getFileSystem()
-                    .provider()
-                    .checkAccess(member(path), AccessMode.READ, AccessMode.EXECUTE);
+            var provider = path.getFileSystem().provider();
+            provider.checkAccess(path, AccessMode.READ, AccessMode.EXECUTE);
+            provider.checkAccess(member(path), AccessMode.READ, AccessMode.EXECUTE);
         }
         var snap = member(path).resolve("snap");
         var wal = member(path).resolve("wal");
@@ -184,16 +171,9 @@ public final class DataDirectory implements Closeable {
         }
     }
 
-    static FileBytes map(Path file, Arena arena) throws IOException {
-        try (var channel = FileChannel.open(file)) {
-            return new FileBytes(
-                    channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena));
-        }
-    }
-
     private FileBytes track(Path file) throws IOException {
         modified.put(file, Files.getLastModifiedTime(file));
-        return map(file, arena);
+        return Database.map(file, arena);
     }
 
     private void readLog(List<Path> files) throws IOException {
@@ -210,24 +190,20 @@ public final class DataDirectory implements Closeable {
             var name = file.getFileName();
             boolean newest = file.equals(files.getLast());
             if (reading.damagedAt() >= 0 || (reading.torn() && !newest)) {
+                long at = reading.damagedAt() >= 0 ? reading.damagedAt() : reading.end();
                 found(
                         Kind.LOG_DAMAGED,
-                        "The log file %s is damaged at byte %d."
-                                .formatted(
-                                        name,
-                                        reading.damagedAt() >= 0
-                                                ? reading.damagedAt()
-                                                : reading.end()));
+                        "The log file %s is damaged at byte %d.".formatted(name, at));
             }
             if (newest && !log.complete()) {
+                var end =
+                        reading.torn()
+                                ? "ends in an incomplete record"
+                                : "was cut off at some time, and ends";
                 found(
                         Kind.LOG_TORN,
-                        (reading.torn()
-                                        ? "The newest log file %s ends in an incomplete record at"
-                                                + " byte %d."
-                                        : "The newest log file %s was cut off at some time, and"
-                                                + " ends at byte %d.")
-                                .formatted(name, reading.end()));
+                        "The newest log file %s %s at byte %d."
+                                .formatted(name, end, reading.end()));
             }
         }
         if (files.isEmpty()) {
@@ -240,7 +216,7 @@ public final class DataDirectory implements Closeable {
 
     /// Returns the JSON in a `.snap` file (`snap/snappb`), or nothing if the file is damaged.
     private Bytes snapshotData(Path file) throws IOException {
-        var bytes = map(file, arena);
+        var bytes = Database.map(file, arena);
         var outer = new Message(new Bytes(bytes, 0, bytes.length()));
         return WalFile.checksum(0, outer.bytes(2)) == (int) outer.number(1)
                 ? outer.bytes(2)
@@ -249,7 +225,7 @@ public final class DataDirectory implements Closeable {
 
     private void diagnose(Database database) throws IOException {
         var metas = database.pages().metas();
-        long length = database.bytes().length();
+        long length = database.size();
         if (length == 0) {
             found(Kind.DATABASE_EMPTY, "The database member/snap/db has 0 bytes.");
             return;
@@ -265,23 +241,19 @@ public final class DataDirectory implements Closeable {
         if (metas.isEmpty()) {
             return;
         }
-        var tree = database.current().orElse(null);
         if (length < metas.getFirst().usedBytes()) {
             found(
                     Kind.DATABASE_TRUNCATED,
                     "The database is truncated: it has %s of %s."
                             .formatted(Text.size(length), Text.size(metas.getFirst().usedBytes())));
-        } else if (tree == null) {
-            if (metas.getFirst().highWaterMark() > 8) {
-                found(
-                        Kind.DATABASE_PAGES,
-                        "The root page of the database's last commit is damaged, or was not"
-                                + " written.");
-            } else if (log.snapshot() > 0 || database.highestRevision() > 0) {
-                found(Kind.DATABASE_EMPTY, "The database was replaced by a new, empty database.");
-            }
-        } else {
+        } else if (database.current().isPresent()) {
             diagnose(trees.getFirst());
+        } else if (metas.getFirst().highWaterMark() > 8) {
+            found(
+                    Kind.DATABASE_PAGES,
+                    "The root page of the database's last commit is damaged, or was not written.");
+        } else if (log.snapshot() > 0 || database.highestRevision() > 0) {
+            found(Kind.DATABASE_EMPTY, "The database was replaced by a new, empty database.");
         }
     }
 
@@ -359,11 +331,12 @@ public final class DataDirectory implements Closeable {
     /// Returns the minor version of the data, such as `3.6`.
     public Optional<String> version() throws IOException {
         for (var tree : trees) {
-            var found = version(tree.meta().getOrDefault("storageVersion", Bytes.EMPTY));
+            var storage = tree.meta().getOrDefault("storageVersion", Bytes.EMPTY);
             var cluster =
                     tree.records(BucketName.CLUSTER).getOrDefault("clusterVersion", Bytes.EMPTY);
-            if (found.or(() -> version(cluster)).isPresent()) {
-                return found.or(() -> version(cluster));
+            var found = version(storage).or(() -> version(cluster));
+            if (found.isPresent()) {
+                return found;
             }
         }
         return log.entries(0, Long.MAX_VALUE)

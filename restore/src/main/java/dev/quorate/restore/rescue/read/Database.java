@@ -6,6 +6,7 @@ import dev.quorate.backup.snapshot.bolt.PageScanner;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,20 +16,6 @@ import java.util.Optional;
 
 /// A database file in any condition: its trees, and the leaves that no tree may refer to.
 public final class Database {
-
-    /// etcd's buckets, in the order of their names.
-    public static final List<String> BUCKETS =
-            List.of(
-                    BucketName.ALARM,
-                    BucketName.AUTH,
-                    BucketName.AUTH_ROLES,
-                    BucketName.AUTH_USERS,
-                    BucketName.CLUSTER,
-                    BucketName.KEY,
-                    BucketName.LEASE,
-                    BucketName.MEMBERS,
-                    BucketName.MEMBERS_REMOVED,
-                    BucketName.META);
 
     /// Checking a tree reads the whole file, and old roots rarely have their pages anyway.
     private static final int UNREFERENCED_TREES_MAX = 6;
@@ -45,7 +32,14 @@ public final class Database {
     }
 
     public static Database open(Path file, Arena arena) throws IOException {
-        return new Database(DataDirectory.map(file, arena));
+        return new Database(map(file, arena));
+    }
+
+    static FileBytes map(Path file, Arena arena) throws IOException {
+        try (var channel = FileChannel.open(file)) {
+            return new FileBytes(
+                    channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena));
+        }
     }
 
     FileBytes bytes() {

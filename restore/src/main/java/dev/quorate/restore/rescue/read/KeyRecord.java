@@ -22,6 +22,11 @@ public record KeyRecord(Bytes name, long encodedBytes, Message fields) {
     /// Far above any real revision, and low enough that sums of revisions cannot overflow.
     public static final long REVISION_MAX = 1L << 60;
 
+    /// Receives a record.
+    public interface Sink {
+        void accept(KeyRecord record) throws IOException;
+    }
+
     /// Returns the records of a leaf, or null if the leaf does not belong to the `key` bucket.
     static @Nullable List<KeyRecord> of(FileBytes bytes, LeafPage leaf) {
         var records = new ArrayList<KeyRecord>(leaf.count());

@@ -5,7 +5,6 @@ import static dev.quorate.backup.snapshot.bolt.PageScanner.LOWEST;
 
 import dev.quorate.backup.snapshot.bolt.BucketHeader;
 import dev.quorate.backup.snapshot.bolt.BucketName;
-import dev.quorate.backup.snapshot.bolt.LeafPage;
 import dev.quorate.backup.snapshot.bolt.PageScanner;
 
 import org.jspecify.annotations.Nullable;
@@ -16,20 +15,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The buckets of one commit of a database, as far as their pages have survived.
 public final class Tree {
-
-    /// etcd creates these at startup, so one can only be missing because its name is damaged.
-    private static final Set<String> REQUIRED =
-            Set.of(
-                    BucketName.ALARM,
-                    BucketName.AUTH,
-                    BucketName.AUTH_ROLES,
-                    BucketName.AUTH_USERS,
-                    BucketName.LEASE);
 
     private static final int SMALL_RECORDS_MAX = 200;
 
@@ -39,15 +29,7 @@ public final class Tree {
     private Map<String, Bytes> meta = Map.of();
     private @Nullable Keys keys;
 
-    /// Receives records and holes of the `key` bucket in order.
-    public interface KeyVisitor {
-        void record(KeyRecord record) throws IOException;
-
-        /// Receives the bounds of a hole as revision keys, from inclusive to exclusive.
-        void hole(byte[] from, byte[] below) throws IOException;
-    }
-
-    /// Receives a record of any other bucket, and returns whether it is valid.
+    /// Receives a record of a bucket other than `key`, and returns whether it is valid.
     public interface RecordVisitor {
         boolean record(Bytes key, Bytes value) throws IOException;
     }
@@ -83,41 +65,33 @@ public final class Tree {
     private boolean walk(BucketHeader bucket, boolean root, RecordVisitor visitor)
             throws IOException {
         var bytes = database.bytes();
-        var reader =
-                new PageScanner.Visitor() {
-                    boolean whole = true;
-
-                    @Override
-                    public boolean leaf(LeafPage leaf) throws IOException {
-                        for (int i = 0; whole && i < leaf.count(); i++) {
-                            var key = new Bytes(bytes, leaf.keyOffset(i), leaf.keyLength(i));
-                            var value = new Bytes(bytes, leaf.valueOffset(i), leaf.valueLength(i));
-                            whole = leaf.isBucket(i) == root && visitor.record(key, value);
-                        }
-                        return true;
+        var whole = new AtomicBoolean(true);
+        PageScanner.Leaves leaves =
+                leaf -> {
+                    for (int i = 0; whole.get() && i < leaf.count(); i++) {
+                        var key = new Bytes(bytes, leaf.keyOffset(i), leaf.keyLength(i));
+                        var value = new Bytes(bytes, leaf.valueOffset(i), leaf.valueLength(i));
+                        whole.set(leaf.isBucket(i) == root && visitor.record(key, value));
                     }
-
-                    @Override
-                    public void hole(byte[] from, byte[] below) {
-                        whole = false;
-                    }
+                    return true;
                 };
-        database.pages().walk(bucket, LOWEST, HIGHEST, reader);
-        return reader.whole;
+        database.pages().walk(bucket, LOWEST, HIGHEST, leaves, (_, _) -> whole.set(false));
+        return whole.get();
     }
 
     /// Visits a bucket up to its first damage, and returns whether it has none.
     public boolean forEach(String bucket, RecordVisitor visitor) throws IOException {
         var header = buckets.get(bucket);
+        // etcd creates the state buckets at startup, so one is only missing if its name is damaged.
         return header == null
-                ? !REQUIRED.contains(bucket)
+                ? !BucketName.STATE.contains(bucket)
                 : walk(
                         header,
                         false,
                         (key, value) -> fits(bucket, key, value) && visitor.record(key, value));
     }
 
-    public boolean readable(String... names) throws IOException {
+    public boolean readable(List<String> names) throws IOException {
         for (var name : names) {
             if (!forEach(name, (_, _) -> true)) {
                 return false;
@@ -152,26 +126,19 @@ public final class Tree {
     }
 
     /// Visits the records and holes that overlap a range of revision keys.
-    public void walk(byte[] from, byte[] below, KeyVisitor visitor) throws IOException {
-        var reader =
-                new PageScanner.Visitor() {
-                    @Override
-                    public boolean leaf(LeafPage leaf) throws IOException {
-                        var records = KeyRecord.of(database.bytes(), leaf);
-                        for (var record : records == null ? List.<KeyRecord>of() : records) {
-                            visitor.record(record);
-                        }
-                        return records != null;
+    public void walk(byte[] from, byte[] below, KeyRecord.Sink sink, PageScanner.Holes holes)
+            throws IOException {
+        PageScanner.Leaves leaves =
+                leaf -> {
+                    var records = KeyRecord.of(database.bytes(), leaf);
+                    for (var record : records == null ? List.<KeyRecord>of() : records) {
+                        sink.accept(record);
                     }
-
-                    @Override
-                    public void hole(byte[] first, byte[] next) throws IOException {
-                        visitor.hole(first, next);
-                    }
+                    return records != null;
                 };
         var header = buckets.get(BucketName.KEY);
         if (header != null) {
-            database.pages().walk(header, from, below, reader);
+            database.pages().walk(header, from, below, leaves, holes);
         }
     }
 
@@ -222,8 +189,8 @@ public final class Tree {
     /// Returns the names of the buckets with damaged pages.
     List<String> damagedBuckets() throws IOException {
         var damaged = new ArrayList<String>();
-        for (var name : Database.BUCKETS) {
-            if (name.equals(BucketName.KEY) ? keys().holes > 0 : !readable(name)) {
+        for (var name : BucketName.ALL) {
+            if (name.equals(BucketName.KEY) ? keys().holes > 0 : !readable(List.of(name))) {
                 damaged.add(name);
             }
         }
@@ -234,13 +201,13 @@ public final class Tree {
     public Keys keys() throws IOException {
         if (keys == null) {
             keys = new Keys(Math.max(1, compacted()));
-            walk(LOWEST, HIGHEST, keys);
+            walk(LOWEST, HIGHEST, keys::record, keys::hole);
         }
         return keys;
     }
 
     /// A summary of the `key` bucket.
-    public static final class Keys implements KeyVisitor {
+    public static final class Keys {
 
         private final long compacted;
         private @Nullable KeyRecord last;
@@ -252,8 +219,7 @@ public final class Tree {
             this.compacted = compacted;
         }
 
-        @Override
-        public void record(KeyRecord record) {
+        private void record(KeyRecord record) {
             if (!afterHole && record.main() > compacted) {
                 contiguous &=
                         (last != null && record.main() == last.main())
@@ -264,8 +230,7 @@ public final class Tree {
             afterHole = false;
         }
 
-        @Override
-        public void hole(byte[] from, byte[] below) {
+        void hole(byte[] from, byte[] below) {
             holes++;
             afterHole = true;
         }

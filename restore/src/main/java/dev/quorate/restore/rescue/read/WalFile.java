@@ -84,11 +84,6 @@ public final class WalFile {
         return skipped;
     }
 
-    /// Returns the end of the last valid record.
-    long end() {
-        return end;
-    }
-
     /// Returns whether only preallocated zeros follow the last valid record.
     boolean restIsEmpty() {
         long at = end;
@@ -144,7 +139,7 @@ public final class WalFile {
     public static void append(Path file, Iterator<Bytes> requests) throws IOException {
         try (var arena = Arena.ofConfined();
                 var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            var existing = new WalFile(DataDirectory.map(file, arena));
+            var existing = new WalFile(Database.map(file, arena));
             long index = 0;
             int checksum = 0;
             for (var frame = existing.next(); frame != null; frame = existing.next()) {
