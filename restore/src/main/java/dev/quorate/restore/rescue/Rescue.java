@@ -58,6 +58,7 @@ public final class Rescue {
     final List<Tree> trees;
     final List<Database> databases;
     final Set<String> members;
+    private final boolean declaredCorrupt;
 
     private Rescue(List<DataDirectory> directories, Options options, Path file, Arena arena) {
         this.options = options;
@@ -66,6 +67,7 @@ public final class Rescue {
         log = RaftLog.merge(directories.stream().map(DataDirectory::log).toList(), arena);
         trees = directories.stream().flatMap(each -> each.trees().stream()).toList();
         databases = directories.stream().flatMap(each -> each.databases().stream()).toList();
+        declaredCorrupt = directories.stream().anyMatch(DataDirectory::declaredCorrupt);
         members =
                 directories.stream()
                         .map(each -> Long.toHexString(each.log().memberId()))
@@ -176,7 +178,7 @@ public final class Rescue {
         notes.add(
                 "Writes that vanished from the end of the log without a trace cannot be detected.");
         return new RescueResult(
-                verdict,
+                declaredCorrupt ? Verdict.UNPROVEN : verdict,
                 report.revision(),
                 report.keys(),
                 Integer.toUnsignedLong(report.hashKv()),
