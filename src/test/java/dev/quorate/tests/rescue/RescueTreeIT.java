@@ -93,7 +93,7 @@ class RescueTreeIT {
     void prefersLastTreeIfItHasNewerRecords() throws Exception {
         commit();
         assertThat(create("new")).isTrue();
-        assertThat(create("new")).isFalse();
+        assertThat(create("key/0")).isFalse();
         commit();
         var truth = kill();
         // No replay can show this loss. The bucket is inline, after a header of 16 bytes.

@@ -180,10 +180,8 @@ class SurvivorIT {
         }
 
         if (encrypted) {
-            var plan = run(PLAN + " -o json").expect(0).json();
-            assertThat(plan.path("source").asString()).as(plan.toString()).isEqualTo("backup");
-            assertThat(source(plan, "dev-" + (leader + 1)).path("problem").asString())
-                    .contains("cannot be compared with the backups", "--identity");
+            // The survivor needs no identity, but its last writes cannot be checked without one.
+            run(PLAN).expectRefusal(12, "--identity");
         }
         var printed = run(RECOVER + identity).expect(0).err();
 
