@@ -89,10 +89,7 @@ class RescueCommandIT {
     private void rescueAndInstall(Path... directories) throws Exception {
         var arguments = new ArrayList<Object>(List.of("--to-file", file(), "-o", "json"));
         arguments.addAll(List.of(directories));
-        var report =
-                Rescue.command(scratch, arguments.toArray())
-                        .expect(0)
-                        .json();
+        var report = Rescue.command(scratch, arguments.toArray()).expect(0).json();
         var script =
                 report.at("/procedures/etcd")
                         .valueStream()

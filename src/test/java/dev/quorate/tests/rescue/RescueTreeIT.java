@@ -6,13 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.proto.Compare;
 import dev.quorate.manager.etcd.proto.HashRequest;
-import io.etcd.jetcd.api.LeaseGrantRequest;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
 import dev.quorate.manager.etcd.proto.PutRequest;
 import dev.quorate.manager.etcd.proto.RequestOp;
 import dev.quorate.manager.etcd.proto.TxnRequest;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.PlainMember;
+
+import io.etcd.jetcd.api.LeaseGrantRequest;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
