@@ -1,5 +1,6 @@
 package dev.quorate.app;
 
+import java.util.function.UnaryOperator;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -71,8 +72,7 @@ final class SharedStates {
         open.clear();
     }
 
-    private record AgeCipher(String url, Path file, AgeIdentities identities)
-            implements StateCipher {
+    private record AgeCipher(String url, Path file, AgeIdentities identities, UnaryOperator<byte[]> hmac) implements StateCipher {
         static StateCipher of(String url, Map<String, String> variables) throws IOException {
             var variable = EtcdStateSettings.IDENTITY;
             var remedy =
@@ -86,14 +86,18 @@ final class SharedStates {
                                                     .formatted(variable, url),
                                             remedy));
             try {
-                return new AgeCipher(url, file, AgeIdentities.read(file));
+                var identities = AgeIdentities.read(file);
+ return new AgeCipher(url, file, identities, identities.hmac("quorate.dev/state/v1"));
             } catch (OperatorException invalid) {
                 throw EtcdStateSettings.invalid(variable + ": " + invalid.problem(), remedy);
             }
         }
 
         @Override
-        public byte[] encrypt(byte[] plain) throws IOException {
+ public byte[] mac(byte[] message) { return hmac.apply(message); }
+
+ @Override
+ public byte[] encrypt(byte[] plain) throws IOException {
             var encrypted = new ByteArrayOutputStream();
             try (var out = identities.recipients().encrypt(encrypted)) {
                 out.write(plain);

@@ -1,5 +1,6 @@
 package dev.quorate.cli;
 
+import dev.quorate.cli.admin.EtcdCopyCommand;
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonNotifyTestCommand;
@@ -360,6 +361,6 @@ final class Commands {
                 "etcd",
                 EtcdCommand::new,
                 new Verb("list", EtcdListCommand::new),
-                new Verb("install", EtcdInstallCommand::new));
+                new Verb("install", EtcdInstallCommand::new), new Verb("copy", EtcdCopyCommand::new));
     }
 }

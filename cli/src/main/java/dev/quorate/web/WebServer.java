@@ -53,14 +53,15 @@ public final class WebServer implements AutoCloseable {
         // forever.
         System.setProperty("sun.net.httpserver.maxReqTime", "5");
         System.setProperty("sun.net.httpserver.maxRspTime", Integer.toString(RESPONSE_SECONDS));
-        System.setProperty("jdk.httpserver.maxConnections", Integer.toString(MAX_CONNECTIONS));
+        // The relay enforces the limit. The server notices a closed connection only later.
+ System.setProperty("jdk.httpserver.maxConnections", Integer.toString(16 * MAX_CONNECTIONS));
         System.setProperty("sun.net.httpserver.nodelay", "true");
     }
 
     private final InetSocketAddress requested;
     private final Routes routes;
     private final HttpServer server;
-    private final Optional<TlsRelay> relay;
+    private final HttpRelay relay;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /// The content of the server.
@@ -76,22 +77,12 @@ public final class WebServer implements AutoCloseable {
     public WebServer(InetSocketAddress address, Routes routes) throws IOException {
         this.requested = address;
         this.routes = routes;
-        var certificate = routes.access().certificate();
-        server =
-                HttpServer.create(
-                        certificate.isEmpty()
-                                ? address
-                                : new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        0);
-        server.setExecutor(threads);
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), MAX_CONNECTIONS);
+server.setExecutor(threads);
         server.createContext("/", this::handle);
         try {
-            relay =
-                    certificate.isEmpty()
-                            ? Optional.empty()
-                            : Optional.of(
-                                    new TlsRelay(address, server.getAddress(), certificate.get()));
-        } catch (IOException taken) {
+            relay = new HttpRelay(address, server.getAddress(), routes.access().certificate());
+} catch (IOException taken) {
             // The JDK closes the selector only if the server has run.
             server.start();
             server.stop(0);
@@ -103,7 +94,7 @@ public final class WebServer implements AutoCloseable {
     public InetSocketAddress address() {
         return new InetSocketAddress(
                 requested.getAddress(),
-                relay.map(TlsRelay::port).orElseGet(server.getAddress()::getPort));
+                relay.port());
     }
 
     /// Returns the URL of the dashboard, or empty if no request could pass the access control.
@@ -136,7 +127,8 @@ public final class WebServer implements AutoCloseable {
             exchange.getRequestHeaders()
                     .forEach((name, values) ->
                             headers.put(name.toLowerCase(Locale.ROOT), values.getFirst()));
-            var response = respond(exchange, Request.of(exchange.getRequestURI(), headers));
+            var request = Request.of(exchange.getRequestURI(), headers);
+ var response = relay.serve(exchange.getRemoteAddress(), transport -> respond(exchange, request, transport));
             HEADERS.forEach(exchange.getResponseHeaders()::set);
             response.headers().forEach(exchange.getResponseHeaders()::set);
             exchange.getResponseHeaders().set("Content-Type", response.contentType());
@@ -149,15 +141,11 @@ public final class WebServer implements AutoCloseable {
         }
     }
 
-    private Response respond(HttpExchange exchange, Request request) {
+    private Response respond(HttpExchange exchange, Request request, Transport transport) {
         var head = exchange.getRequestMethod().equals("HEAD");
         if (!head && !exchange.getRequestMethod().equals("GET")) {
             return Response.text(405, "method not allowed").withHeader("Allow", "GET, HEAD");
         }
-        var client = exchange.getRemoteAddress();
-        var transport =
-                relay.map(front -> front.transport(client))
-                        .orElseGet(() -> Transport.plain(client.getAddress()));
         try {
             var open = routes.open().get(request.path());
             return open != null
@@ -193,7 +181,7 @@ public final class WebServer implements AutoCloseable {
     /// Does not wait for requests, because one may be waiting for a backup store that hangs.
     @Override
     public void close() {
-        relay.ifPresent(TlsRelay::close);
+        relay.close();
         server.stop(0);
         threads.shutdownNow();
     }

@@ -1,5 +1,7 @@
 package dev.quorate.backup.encryption;
 
+import java.util.function.UnaryOperator;
+import com.google.common.hash.Hashing;
 import com.exceptionfactory.jagged.PayloadException;
 import com.exceptionfactory.jagged.RecipientStanzaReader;
 import com.exceptionfactory.jagged.UnsupportedRecipientStanzaException;
@@ -123,7 +125,14 @@ public final class AgeIdentities {
         return new AgeRecipients(recipients);
     }
 
-    public boolean any() {
+    /// Returns HMAC-SHA256 with a key that is derived from the first identity, for one purpose.
+ public UnaryOperator<byte[]> hmac(String purpose) {
+   var key = Hashing.hmacSha256(texts.getFirst().getBytes(StandardCharsets.US_ASCII)).hashString(purpose, StandardCharsets.US_ASCII);
+   var hmac = Hashing.hmacSha256(key.asBytes());
+   return message -> hmac.hashBytes(message).asBytes();
+ }
+
+ public boolean any() {
         return !keys.isEmpty();
     }
 

@@ -1,5 +1,7 @@
 package dev.quorate.app.adoption;
 
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.app.restore.ExternalBinaries;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
@@ -349,7 +351,8 @@ public record AdoptionService(AppContext app) {
                 // From here on, the earlier fingerprint may be outdated even if the backup fails.
                 progress.note("Created the signing key " + cluster.pki().signer().verifyingKey());
             }
-            if (lineage.isPresent()) {
+            new ExternalBinaries(app, cluster).copyIfMissing(EtcdVersion.reported(plan.summary().version()).orElseThrow(), progress);
+ if (lineage.isPresent()) {
                 // The first backup then reports it if etcd no longer has this history.
                 var _ =
                         CurrentLineage.update(

@@ -117,16 +117,6 @@ public final class EtcdDiscovery {
                 chosen.spec(), chosen.source(), notes, chosen.member(), chosen.advertised());
     }
 
-    /// Returns the directories that contain the executables of the etcd processes that serve these
-    /// ports on this machine. A directory below `/proc` is valid only while that process runs.
-    public List<Path> runningBinaries(List<Integer> ports) {
-        return RunningEtcd.list(files, root).stream()
-                .filter(process -> process.listensOn(ports))
-                .flatMap(process -> process.binaryDirectory().stream())
-                .distinct()
-                .toList();
-    }
-
     private Found fromProcess(RunningEtcd process) throws IOException {
         var settings = process.settings();
         var certificate = settings.get("cert-file").orElse("");

@@ -82,42 +82,6 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
         return line.find() ? Long.parseLong(line.group(1)) : Long.MAX_VALUE;
     }
 
-    /// Returns whether this process owns a listening socket on one of these ports of this machine.
-    boolean listensOn(List<Integer> ports) {
-        try (var descriptors = Files.list(proc("fd"))) {
-            var sockets = new HashSet<String>();
-            for (var table :
-                    Stream.of("tcp", "tcp6")
-                            .map(Path.of("/proc/self/net")::resolve)
-                            .filter(Files::exists)
-                            .toList()) {
-                // The fields are described in the kernel's
-                // Documentation/networking/proc_net_tcp.rst.
-                Files.readAllLines(table).stream()
-                        .map(line -> line.strip().split(" +", -1))
-                        .filter(fields ->
-                                fields[3].equals("0A")
-                                        && ports.stream()
-                                                .anyMatch(port ->
-                                                        fields[1].endsWith(
-                                                                ":%04X".formatted(port))))
-                        .forEach(fields -> sockets.add("socket:[%s]".formatted(fields[9])));
-            }
-            return descriptors.anyMatch(descriptor -> sockets.contains(target(descriptor)))
-                    && hasTrustedOwner();
-        } catch (IOException | UncheckedIOException exited) {
-            return false;
-        }
-    }
-
-    private static String target(Path link) {
-        try {
-            return Files.readSymbolicLink(link).toString();
-        } catch (IOException closed) {
-            return "";
-        }
-    }
-
     /// Returns whether the addresses of this process mean the same here.
     boolean sharesNetwork() throws IOException {
         try {
@@ -138,16 +102,6 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
         }
         var path = Path.of(file.get());
         return EtcdSettings.ofConfigFile(files, hostPath(path).orElse(inside(path)));
-    }
-
-    /// Returns the directory of the executable, or empty without permission.
-    Optional<Path> binaryDirectory() {
-        try {
-            return Optional.ofNullable(Files.readSymbolicLink(proc("exe")).getParent())
-                    .map(directory -> hostPath(directory).orElse(inside(directory)));
-        } catch (IOException e) {
-            return Optional.empty();
-        }
     }
 
     /// Returns a path to the same file that stays valid when etcd restarts, or empty if the file

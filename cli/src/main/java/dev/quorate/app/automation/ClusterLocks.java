@@ -108,20 +108,25 @@ public final class ClusterLocks {
         freeSince.keySet().retainAll(names);
         var claimWasOpen = claims.get() > 0;
         var others = new HashMap<String, List<StoredClusterState>>();
+ var reporting = new ArrayList<StoredClusterState>();
         for (var name : names) {
             var state = directory.clusterDirectory(name);
-            if (!owned.containsKey(name)) {
-                state.locks()
-                        .holder(Role.LEADER)
-                        .map(Holder::process)
-                        .ifPresent(key ->
-                                others.computeIfAbsent(key, _ -> new ArrayList<>()).add(state));
-            }
-        }
-        int taken = owned.size() + others.values().stream().mapToInt(List::size).sum();
+            try {
+ var holder = owned.containsKey(name) ? Optional.<Holder>empty() : state.locks().holder(Role.LEADER);
+ if (holder.isPresent()) {
+   if (reportsFailure(state)) {
+     reporting.add(state);
+   }
+   others.computeIfAbsent(holder.get().process(), _ -> new ArrayList<>()).add(state);
+ }
+ } catch (OperatorException unreadable) {
+   LOG.debug("cannot count {}", name, unreadable);
+ }
+ }
+ int taken = owned.size() + others.values().stream().mapToInt(List::size).sum();
         daemons = Math.max(1, directory.daemons().size());
         share = Math.ceilDiv(taken + freeSince.size(), daemons);
-        var failing = failing(others.values().stream().flatMap(List::stream).toList());
+        var failing = failing(reporting);
         // A cluster that has just become free may be the one that this daemon asked for.
         var settled = freeSince.values().stream().allMatch(since -> hasPassed(TAKE_DELAY, since));
         if (!settled
@@ -143,18 +148,14 @@ public final class ClusterLocks {
     }
 
     /// Returns the clusters whose daemon has reported for a while that it cannot do their work.
-    private List<StoredClusterState> failing(List<StoredClusterState> clusters) throws IOException {
+    private List<StoredClusterState> failing(List<StoredClusterState> clusters) {
         var failing = new ArrayList<StoredClusterState>();
         var since = new HashMap<String, Long>();
         for (var state : clusters) {
-            if (reportsFailure(state)) {
-                long first = failingSince.getOrDefault(state.name(), System.nanoTime());
+            long first = failingSince.getOrDefault(state.name(), System.nanoTime());
                 since.put(state.name(), first);
                 if (hasPassed(FAILURE_DELAY, first)) {
-                    failing.add(state);
-                }
-            }
-        }
+                    failing.add(state); } }
         failingSince = since;
         return failing;
     }

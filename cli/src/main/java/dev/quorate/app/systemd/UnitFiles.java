@@ -51,7 +51,18 @@ final class UnitFiles {
         # /etc, /home, /proc and /tmp stay visible: they may hold credentials, etcd or backups.
         ReadOnlyPaths=-/boot -/proc/sys -/sys -/usr/bin -/usr/lib -/usr/sbin
         NoNewPrivileges=yes
+        # Root reads other users' files, finds and stops members, runs drills as another user,
+        # and may listen on port 443. Hooks have the same limits.
+        CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_KILL CAP_SETGID CAP_SETUID
+        CapabilityBoundingSet=CAP_NET_BIND_SERVICE CAP_SYS_PTRACE
+        SystemCallFilter=@system-service
+        SystemCallErrorNumber=EPERM
+        UMask=0077
+        ProtectClock=yes
+        ProtectKernelLogs=yes
         ProtectKernelModules=yes
+        PrivateDevices=yes
+        RestrictSUIDSGID=yes
         RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
         RestrictNamespaces=yes
         RestrictRealtime=yes

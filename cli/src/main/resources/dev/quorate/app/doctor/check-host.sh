@@ -64,7 +64,7 @@ facts() {
     # Cloned machines share a machine ID, and containers may share a boot ID.
     echo "machine $(cat /etc/machine-id) $(cat /proc/sys/kernel/random/boot_id)"
     [ ! -d /run/systemd/system ] || systemctl --version | sed -n '1s/^\(systemd [0-9]*\).*/\1/p'
-    for program in base64 bash dd df find findmnt flock getent grep gzip ip journalctl sed sha256sum ss stat \
+    for program in base64 bash dd df find findmnt flock getent grep gzip ip journalctl sed setpriv sha256sum ss stat \
         systemd-run systemd-socket-activate tar timeout useradd; do
         if command -v "$program" >/dev/null; then echo "program $program"; else echo "missing $program"; fi
     done

@@ -16,7 +16,9 @@ public enum ReleaseOrigin {
     /// Unpacked from Debian's packages.
     DEBIAN("debian"),
     /// Imported by the operator from an archive or directory.
-    IMPORTED("imported");
+    IMPORTED("imported"),
+ /// Copied from a member of an external cluster, and trusted no more than its host.
+ COPIED("copied");
 
     private final String label;
 

@@ -9,6 +9,8 @@
 # the directory therefore decides: it permits one start with an empty directory, and that permit is
 # durably marked as used before etcd runs.
 #
+# SWITCH_USER may have the words that run the binary as another user.
+#
 # No value is evaluated as shell code or as a pattern. Nothing is deleted. The exit codes are defined
 # in GuardRefusal.java; etcd itself exits with 0, 1, 2 or on a signal.
 set -u
@@ -106,7 +108,7 @@ durable() {
 case $state in
     PERMITTED | PLACED)
         # A binary that cannot run at all (architecture, library, noexec) must not use the permit.
-        "$binary" --version >/dev/null 2>&1
+        ${SWITCH_USER-} "$binary" --version >/dev/null 2>&1
         case $? in
             126 | 127) refuse 79 BINARY_UNUSABLE "$binary cannot be executed on this host" ;;
         esac
@@ -122,4 +124,4 @@ esac
 
 printf 'quorate start guard: starting %s\n' "$member" >&2
 unset LC_ALL PWD OLDPWD
-exec "$binary" "$@"
+exec ${SWITCH_USER-} "$binary" "$@"

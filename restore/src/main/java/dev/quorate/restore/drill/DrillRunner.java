@@ -94,7 +94,7 @@ public final class DrillRunner {
         var manifest = plan.point().chain().base().manifest();
         source.backups().requireDecryptable(manifest);
         try (var workspace = DrillWorkspace.acquire(stateDirectory, manifest.cluster())) {
-            var drill = new Attempt(workspace.stateDirectory(), manifest, listeners);
+            var drill = new Attempt(workspace.stateDirectory(settings.binaries()), manifest, listeners);
             try {
                 drill.run();
             } catch (OperatorException failed) {
@@ -187,7 +187,7 @@ public final class DrillRunner {
                                 settings.binaries(),
                                 Optional.of(
                                         new EtcdutlRestore(
-                                                settings.binaries(), store.rebuilt().file())),
+                                                settings.binaries(), store.rebuilt().file(), true)),
                                 listeners.steps());
                 var started = settings.clock().instant();
                 install = report.installTime();

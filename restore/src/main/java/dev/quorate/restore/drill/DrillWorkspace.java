@@ -1,5 +1,7 @@
 package dev.quorate.restore.drill;
 
+import dev.quorate.manager.host.local.ScratchAccount;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -77,8 +79,13 @@ final class DrillWorkspace implements AutoCloseable {
         }
     }
 
-    StateDirectory stateDirectory() throws IOException {
-        return StateDirectory.open(DurableFiles.directory(directory));
+    /// Creates the state directory, whose members run unprivileged if this process can change user.
+ StateDirectory stateDirectory(EtcdBinaries binaries) throws IOException, InterruptedException {
+ var account = ScratchAccount.of(binaries, DurableFiles.directory(directory));
+ if (account.isPresent()) {
+   account.get().assignTo(directory);
+ }
+ return StateDirectory.open(directory);
     }
 
     private void clear() throws IOException, InterruptedException {

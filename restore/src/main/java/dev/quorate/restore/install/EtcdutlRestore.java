@@ -1,5 +1,9 @@
 package dev.quorate.restore.install;
 
+import dev.quorate.Text;
+import dev.quorate.manager.host.local.ScratchAccount;
+import dev.quorate.manager.release.ReleaseOrigin;
+import java.util.Optional;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -26,36 +30,53 @@ import java.util.stream.Collectors;
 /// failure leaves no partial data directory.
 ///
 /// @param snapshot a snapshot with etcd's checksum trailer, which the tool verifies
-public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements RestoredData {
+/// @param unprivileged whether to run the tool with a [ScratchAccount], if possible
+public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unprivileged) implements RestoredData {
     /// Far more than the largest database needs (measured: 44s for 4 GB).
     private static final long TOOL_MINUTES_MAX = 60;
 
     /// A killed process exits immediately unless it is blocked on disk I/O.
     private static final Duration END_DEADLINE = Duration.ofSeconds(30);
 
-    @Override
-    public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+    /// Runs only copied binaries unprivileged.
+ public EtcdutlRestore(EtcdBinaries binaries, Path snapshot) {
+   this(binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED);
+ }
+
+ @Override
+ public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
             throws IOException, InterruptedException {
         Files.createDirectories(near);
         delete(member, near);
         var directory = directory(member, near);
         var output = output(member, near);
-        try {
-            var tool = tool(member, peers, incarnation, directory, output).start();
-            if (!tool.waitFor(TOOL_MINUTES_MAX, TimeUnit.MINUTES)) {
-                tool.destroyForcibly();
-                throw failed(member, "timed out after %d minutes".formatted(TOOL_MINUTES_MAX));
-            }
-            if (tool.exitValue() != 0) {
-                throw failed(member, lastLine(output));
-            }
-            return directory;
-        } finally {
-            Files.deleteIfExists(output);
-        }
-    }
+        var account = unprivileged ? ScratchAccount.of(binaries, near) : Optional.<ScratchAccount>empty();
+ // Before 3.5, the tool refuses a data directory that exists, so the account gets its parent.
+ var parent = directory.resolve("output");
+ var data = account.isPresent() ? DurableFiles.directory(parent).resolve("data") : directory;
+ var command = command(member, peers, incarnation, data);
+ if (account.isPresent()) {
+   command = account.get().command(command, directory.resolve("view"), List.of(snapshot), parent);
+ }
+ var tool = start(command, output);
+ try {
+ if (!tool.waitFor(TOOL_MINUTES_MAX, TimeUnit.MINUTES)) {
+ throw failed(member, "timed out after %d minutes".formatted(TOOL_MINUTES_MAX));
+ }
+ if (tool.exitValue() != 0) {
+ throw failed(member, lastLine(output));
+ }
+ if (account.isPresent()) {
+   account.get().reclaim(parent);
+ }
+ return data;
+ } finally {
+ tool.destroyForcibly();
+ Files.deleteIfExists(output);
+ }
+ }
 
-    /// Also stops the tool of a killed run, which may still be writing.
+ /// Also stops the tool of a killed run, which may still be writing.
     @Override
     public void delete(String member, Path near) throws IOException, InterruptedException {
         var directory = directory(member, near);
@@ -80,8 +101,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         return near.resolve("." + member + ".restoring.log");
     }
 
-    private ProcessBuilder tool(
-            String member, List<Peer> peers, String incarnation, Path directory, Path output)
+    private List<String> command(String member, List<Peer> peers, String incarnation, Path directory)
             throws IOException {
         var command = new ArrayList<String>();
         command.add(binaries.verified(binaries.restoreTool()).toString());
@@ -95,12 +115,16 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
                                 .map(peer -> peer.member() + "=" + peer.peerUrl())
                                 .collect(Collectors.joining(",")));
         command.add("--initial-advertise-peer-urls=" + urlOf(member, peers));
-        var tool = new ProcessBuilder(command);
+        return command;
+ }
+
+ private static Process start(List<String> command, Path output) throws IOException {
+ var tool = new ProcessBuilder(command);
         tool.environment().clear();
         // Only etcdctl before 3.4 needs this. The environment is otherwise cleared because the tool
         // also reads its flags from ETCD_* and ETCDCTL_*.
         tool.environment().putAll(Map.of("ETCDCTL_API", "3", "PATH", "/usr/bin:/bin"));
-        return tool.redirectErrorStream(true).redirectOutput(output.toFile());
+        return tool.redirectErrorStream(true).redirectOutput(output.toFile()).start();
     }
 
     private static String urlOf(String member, List<Peer> peers) {
@@ -126,6 +150,6 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         return text.lines()
                 .filter(line -> !line.isBlank())
                 .reduce((_, next) -> next)
-                .orElse("no output");
+                .map(Text::printable).orElse("no output");
     }
 }

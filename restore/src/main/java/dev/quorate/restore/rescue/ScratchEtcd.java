@@ -1,5 +1,7 @@
 package dev.quorate.restore.rescue;
 
+import dev.quorate.manager.host.local.ScratchAccount;
+import java.util.ArrayList;
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -56,7 +58,7 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
     Path replay(Path base, Stream<Bytes> requests) throws IOException, InterruptedException {
         var idleMax = IDLE_MAX.plusMinutes(Files.size(base) >> 30);
         var data =
-                new EtcdutlRestore(binaries, base)
+                new EtcdutlRestore(binaries, base, true)
                         .prepare(SELF.member(), List.of(SELF, ABSENT), "rescue", directory);
         Files.delete(base);
         var alarm = new Message.Writer().number(1, 1).number(2, MARK).number(3, 1).toArray();
@@ -66,12 +68,7 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
                 data.resolve("member/wal/0000000000000000-0000000000000000.wal"),
                 Stream.concat(requests, Stream.of(mark)).iterator());
         var log = directory.resolve("etcd.log");
-        var builder =
-                new ProcessBuilder(
-                                "/bin/sh",
-                                "-c",
-                                SUPERVISE,
-                                "sh",
+        var etcd = List.of(
                                 binaries.verified(EtcdBinary.ETCD).toString(),
                                 "--name=" + SELF.member(),
                                 "--data-dir=" + data.toAbsolutePath(),
@@ -80,8 +77,11 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
                                 "--listen-client-urls=" + CLIENT_URL,
                                 "--advertise-client-urls=" + CLIENT_URL,
                                 "--quota-backend-bytes=-1",
-                                "--unsafe-no-fsync")
-                        .directory(directory.toFile())
+                                "--unsafe-no-fsync");
+ var account = ScratchAccount.of(binaries, directory);
+ var command = new ArrayList<>(List.of("/bin/sh", "-c", SUPERVISE, "sh"));
+ command.addAll(account.isPresent() ? account.get().command(etcd, directory.resolve("view"), List.of(), data.toAbsolutePath()) : etcd);
+ var builder = new ProcessBuilder(command).directory(directory.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile());
         builder.environment().clear();
@@ -105,8 +105,10 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
             process.getOutputStream().close();
             process.waitFor();
         }
-        if (!marked(database)) {
-            throw failed("its database is incomplete", log);
+        if (account.isPresent()) {
+ account.get().reclaim(data);
+ }
+ if (!marked(database)) { throw failed("its database is incomplete", log);
         }
         return database;
     }

@@ -36,7 +36,10 @@ record MemberPaths(Path dataDir) {
         return beside(".log");
     }
 
-    Path previousLog() {
+    /// Returns the working directory of a member that runs with a [ScratchAccount].
+ Path view() { return beside(".view"); }
+
+ Path previousLog() {
         return beside(".log.1");
     }
 

@@ -108,11 +108,12 @@ final class ProcessTable {
     }
 
     /// Splits a command line. Each argument ends with a zero byte, and the last one may be empty.
+    /// The paths of a [ScratchAccount] are translated back.
     private static List<String> arguments(byte[] commandLine) {
         if (commandLine.length == 0) {
             return List.of();
         }
-        var text = new String(commandLine, NATIVE);
+        var text = new String(commandLine, NATIVE).replace(ScratchAccount.PREFIX + "/", "/");
         var ended = text.endsWith("\0") ? text.substring(0, text.length() - 1) : text;
         return List.of(ended.split("\0", -1));
     }

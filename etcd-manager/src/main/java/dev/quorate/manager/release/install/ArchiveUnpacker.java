@@ -27,7 +27,7 @@ import java.util.zip.ZipException;
 /// extracted. They are written under that name alone, so no entry can escape the target directory.
 final class ArchiveUnpacker {
     private static final int ENTRIES_MAX = 10_000;
-    private static final long BINARY_BYTES_MAX = 256L << 20;
+    static final long BINARY_BYTES_MAX = 256L << 20;
     private static final long UNPACKED_BYTES_MAX = 1L << 30;
 
     private ArchiveUnpacker() {}

@@ -32,12 +32,9 @@ import java.util.Optional;
 /// packages. Releases for another platform come only from the cache, the official archive or Go
 /// modules.
 public final class EtcdReleases {
-    /// The write permission of group and others, which a symbolic link always has.
-    private static final int OTHERS_WRITE = 0022;
+    private static final String COPIES = "copied";
 
-    private static final int STICKY = 01000;
-
-    private final Machine machine;
+private final Machine machine;
     private final Platform platform;
     private final Clock clock;
     private final ReleaseCache cache;
@@ -165,49 +162,37 @@ public final class EtcdReleases {
                         .findFirst();
     }
 
-    /// Copies the binaries of a running etcd into the cache, if they have the minor version of
-    /// `wanted`. Defective versions are accepted, because they only run drills. Binaries that
-    /// another user could have written are never run.
-    public Optional<EtcdBinaries> importRunning(EtcdVersion wanted, Path directory)
-            throws InterruptedException {
-        try {
-            for (var binary : EtcdBinary.of(wanted)) {
-                if (!trusted(directory.resolve(binary.fileName()))) {
-                    return Optional.empty();
-                }
-            }
-            var version = probe.version(directory, EtcdBinary.ETCD);
-            return sameMinor(version, wanted)
-                    ? cache.replace(
-                            version,
-                            new ImportedRelease(directory, null),
-                            ReleaseProgress.SILENT,
-                            new ArrayList<>())
-                    : Optional.empty();
-        } catch (IOException _) {
-            // The process has exited, or its directory lacks etcdctl or etcdutl.
-            return Optional.empty();
-        }
-    }
+    /// Copies programs from a member's host into a directory, and returns their origin.
+ public interface Copier {
+   String copy(List<String> names, Path target) throws IOException, InterruptedException;
+ }
 
-    /// Checks a file and the directories above it, up to the root of its container. Others cannot
-    /// replace an entry of a sticky directory such as `/tmp`.
-    private boolean trusted(Path file) throws IOException {
-        for (var path = file;
-                path != null && !path.toString().matches("/proc/\\d+/root");
-                path = path.getParent()) {
-            int mode = (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
-            var writable = (mode & OTHERS_WRITE) != 0 && (mode & STICKY) == 0;
-            if (writable
-                    || !List.of("root", machine.userName())
-                            .contains(Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName())) {
-                return false;
-            }
-        }
-        return true;
-    }
+ /// Pins binaries from a member of a cluster, without running them. They are kept apart, so that no
+ /// search for a release finds them. Defective versions are accepted, because they serve no clients.
+ ///
+ /// @throws IOException if they cannot be copied, or are not this version for this platform
+ public EtcdBinaries importCopy(String clusterUid, EtcdVersion version, Copier copier) throws IOException, InterruptedException {
+   var reasons = new ArrayList<String>();
+   return copies(clusterUid).replace(version, new CopiedRelease(copier), ReleaseProgress.SILENT, reasons)
+       .orElseThrow(() -> new IOException(String.join("; ", reasons)));
+ }
 
-    private static boolean sameMinor(EtcdVersion one, EtcdVersion other) {
+ /// Returns the newest binaries of a minor version that were copied from a cluster.
+ public Optional<EtcdBinaries> findCopy(String clusterUid, String minor) throws IOException {
+   return copies(clusterUid).all().reversed().stream().filter(copy -> copy.version().line().equals(minor)).findFirst();
+ }
+
+ /// Like [#findCopy], if binaries were copied from exactly one cluster.
+ public Optional<EtcdBinaries> findOnlyCopy(String minor) throws IOException {
+   var clusters = cache.root().resolve(COPIES).toFile().list();
+   return clusters != null && clusters.length == 1 ? findCopy(clusters[0], minor) : Optional.empty();
+ }
+
+ private ReleaseCache copies(String clusterUid) {
+   return new ReleaseCache(cache.root().resolve(COPIES).resolve(clusterUid), machine, platform, clock);
+ }
+
+ private static boolean sameMinor(EtcdVersion one, EtcdVersion other) {
         return one.major() == other.major() && one.minor() == other.minor();
     }
 

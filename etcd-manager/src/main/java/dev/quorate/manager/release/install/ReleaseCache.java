@@ -1,5 +1,6 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -229,7 +230,7 @@ final class ReleaseCache {
             throws InterruptedException {
         try {
             var detail = source.fetch(version, workspace, progress);
-            var problem = probe.problem(workspace.release(), version);
+            var problem = probe.problem(workspace.release(), version, source.origin() != ReleaseOrigin.COPIED);
             if (problem.isEmpty()) {
                 return Optional.of(
                         new EtcdBinaries(

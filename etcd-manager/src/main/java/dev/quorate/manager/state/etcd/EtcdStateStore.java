@@ -34,19 +34,16 @@ import java.util.stream.Stream;
 
 /// Stores the state below a prefix of an etcd cluster.
 ///
-/// A value is the key `data/KEY`, followed by the chunks `data/KEY#00000001` and so on. A write is
-/// atomic up to 1 MiB; only logs grow larger. [LeaseLocks] fences every write. The key `check`
-/// holds encrypted text, which reveals a wrong identity before it is used.
+/// [StateValues] has the format of a value. A write is atomic up to 1 MiB; only logs grow larger.
+/// [LeaseLocks] fences every write. The key `check` holds encrypted text, which reveals a wrong
+/// identity before it is used, and names the store.
 public final class EtcdStateStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(EtcdStateStore.class);
-    private static final String DATA = "data/";
+    private static final String DATA = StateValues.DATA;
     private static final String CHECK = "check";
 
     /// etcd refuses requests above 1.5 MiB by default.
     private static final int REQUEST_BYTES_MAX = 1 << 20;
-
-    /// An append rewrites the last chunk, and etcd keeps each version until it is compacted.
-    private static final int APPEND_BYTES_MAX = 8 << 10;
 
     /// etcd allows 128 guards and 128 changes in a transaction by default.
     private static final int BATCH_MAX = 24;
@@ -55,7 +52,8 @@ public final class EtcdStateStore implements StateStore {
     private final StateCipher cipher;
     private final StateSession session;
     private final LeaseLocks locks;
-    private final FileCopies copies;
+    private final StateValues values;
+ private final FileCopies copies;
     private final NavigableMap<String, Deferred> deferred = new ConcurrentSkipListMap<>();
     private final Object flushing = new Object();
     private final Map<String, Thread> changing = new ConcurrentHashMap<>();
@@ -70,16 +68,13 @@ public final class EtcdStateStore implements StateStore {
         this.settings = settings;
         this.cipher = cipher;
         this.session = new StateSession(settings);
-        this.locks = new LeaseLocks(session, this::flush);
-        this.copies =
-                new FileCopies(
-                        root,
-                        cipher,
-                        () -> id,
-                        key -> latest(key).map(Entry::modRevision).orElse(0L));
-    }
+        var authenticator = new ValueAuthenticator(settings, cipher, this::id);
+ this.locks = new LeaseLocks(session, authenticator, this::flush);
+ this.values = new StateValues(session, locks, authenticator);
+ this.copies = new FileCopies(root, cipher, () -> id, this::counter);
+ }
 
-    /// Connects and checks the settings. It writes nothing.
+ /// Connects and checks the settings. It writes nothing.
     ///
     /// @param root the directory for the copies of [#files]
     /// @throws OperatorException if etcd is unavailable, or a credential or the identity is wrong
@@ -88,8 +83,7 @@ public final class EtcdStateStore implements StateStore {
         var store = new EtcdStateStore(settings, cipher, root);
         try {
             store.checkIdentity();
-        } catch (IOException | RuntimeException failed) {
-            store.close();
+        } catch (RuntimeException failed) { store.close();
             throw failed;
         }
         store.session.start(() -> {
@@ -99,18 +93,33 @@ public final class EtcdStateStore implements StateStore {
         return store;
     }
 
-    private void checkIdentity() throws IOException {
+    private void checkIdentity() {
         var check = session.readLatest(CHECK);
         if (check.isPresent()) {
-            var _ = cipher.decrypt(check.get().value());
-            id = FileCopies.tag(check.get().value());
-        }
-    }
+            var value = check.get().value();
+ var encrypted = Arrays.copyOfRange(value, Math.min(value.length, ValueAuthenticator.HEADER_BYTES), value.length);
+ var authenticator = new ValueAuthenticator(settings, cipher, () -> "");
+ try {
+   var _ = cipher.decrypt(encrypted);
+ } catch (IOException _) {
+   throw authenticator.refused(CHECK, "it is corrupt");
+ }
+ id = FileCopies.tag(authenticator.verify(CHECK, ValueAuthenticator.UNCOUNTED, value));
+ }
+ }
 
-    /// Binds a new store to this process's identity, unless another process is faster.
+ /// Another process may have made the first write since this one opened the store.
+ private String id() {
+   if (id.isEmpty()) {
+     checkIdentity();
+   }
+   return id;
+ }
+
+ /// Binds a new store to this process's identity, unless another process is faster.
     private void initialize() throws IOException {
         if (id.isEmpty()) {
-            var check = cipher.encrypt(CHECK.getBytes(StandardCharsets.UTF_8));
+            var check = new ValueAuthenticator(settings, cipher, () -> "").sign(CHECK, ValueAuthenticator.UNCOUNTED, cipher.encrypt(CHECK.getBytes(StandardCharsets.UTF_8)));
             var _ =
                     session.commit(
                             List.of(new Guard.CreatedAt(CHECK, 0)),
@@ -150,23 +159,8 @@ public final class EtcdStateStore implements StateStore {
         return session.problem();
     }
 
-    /// Returns the end of the range of a value's chunks.
-    private static String end(String key) {
-        return DATA + key + "$";
-    }
-
-    private static String chunk(String key, int index) {
-        return index == 0 ? DATA + key : DATA + key + "#%08d".formatted(index);
-    }
-
     private static String below(String directory) {
         return directory.isEmpty() ? "" : directory + "/";
-    }
-
-    private static Optional<byte[]> join(NavigableMap<String, Entry> chunks) {
-        var value = new ByteArrayOutputStream();
-        chunks.values().forEach(chunk -> value.writeBytes(chunk.value()));
-        return chunks.isEmpty() ? Optional.empty() : Optional.of(value.toByteArray());
     }
 
     @Override
@@ -174,24 +168,16 @@ public final class EtcdStateStore implements StateStore {
         var unsent = deferred.get(key);
         return unsent != null
                 ? Optional.of(unsent.value().clone())
-                : join(session.read(DATA + key, end(key)));
+                : values.read(key, false);
     }
 
     @Override
     public StateStamp stamp(String key) {
         var unsent = deferred.get(key);
-        if (unsent != null) {
-            return new StateStamp(unsent.value().length, unsent.version());
-        }
-        var chunks = session.read(DATA + key, end(key)).values();
-        return chunks.isEmpty()
-                ? StateStamp.MISSING
-                : new StateStamp(
-                        chunks.stream().mapToLong(chunk -> chunk.value().length).sum(),
-                        chunks.stream().mapToLong(Entry::modRevision).max().orElseThrow());
-    }
+        return unsent != null ? new StateStamp(unsent.value().length, unsent.version()) : values.stamp(key);
+ }
 
-    @Override
+ @Override
     public boolean exists(String key) {
         return stamp(key).bytes() >= 0 || !list(key).isEmpty();
     }
@@ -200,7 +186,8 @@ public final class EtcdStateStore implements StateStore {
     public List<String> list(String directory) {
         var names = WatchedCopy.names(deferred, below(directory));
         names.addAll(session.names(DATA + below(directory)));
-        return names.stream().filter(name -> !name.contains("#")).toList();
+        // Names are not authenticated, and some become paths on this machine.
+ return names.stream().filter(name -> name.matches("(?!\\.*$)[!-~&&[^#]]+")).toList();
     }
 
     @Override
@@ -227,21 +214,17 @@ public final class EtcdStateStore implements StateStore {
                     new ArrayList<>(
                             index == 0
                                     ? replace(key, part)
-                                    : List.of(new Change.Put(chunk(key, index), part, 0)));
+                                    : List.of(new Change.Put(StateValues.chunk(key, index), part, 0)));
             if (to == value.length) {
                 changes.addAll(finish);
             }
-            commit(fences, changes);
+            values.commit(fences, changes);
         }
     }
 
     private static List<Change> replace(String key, byte[] value) {
         return List.of(
-                new Change.Put(DATA + key, value, 0), new Change.Delete(chunk(key, 1), end(key)));
-    }
-
-    private void commit(List<LeaseLocks.Held> fences, List<Change> changes) {
-        locks.commit(fences, List.of(), changes).orElseThrow(LockManager::lockLost);
+                new Change.Put(DATA + key, value, 0), new Change.Delete(StateValues.chunk(key, 1), StateValues.end(key)));
     }
 
     /// Sends deferred writes first if they affect a key, so that they cannot overwrite it later.
@@ -273,7 +256,7 @@ public final class EtcdStateStore implements StateStore {
     /// Sends deferred writes, and drops those whose lock was lost.
     private void send(List<Deferred> batch) {
         try {
-            commit(
+            values.commit(
                     batch.stream().flatMap(write -> write.fences().stream()).distinct().toList(),
                     batch.stream()
                             .flatMap(write -> replace(write.key(), write.value()).stream())
@@ -294,54 +277,25 @@ public final class EtcdStateStore implements StateStore {
         initialize();
         flush(key);
         var fences = locks.fences(key);
-        var chunks = session.read(DATA + key, end(key));
-        while (!append(key, line, chunks, fences)) {
-            chunks = session.readLatest(DATA + key, end(key));
-        }
-    }
+        var latest = false;
+ while (!values.tryAppend(key, line, fences, latest)) {
+   latest = true;
+ }
+ }
 
-    /// @return false if the value has changed since its chunks were read
-    private boolean append(
-            String key,
-            String line,
-            NavigableMap<String, Entry> chunks,
-            List<LeaseLocks.Held> fences) {
-        var guards = new ArrayList<Guard>();
-        var target = chunk(key, chunks.size());
-        guards.add(new Guard.CreatedAt(target, 0));
-        var content = new ByteArrayOutputStream();
-        if (!chunks.isEmpty()) {
-            for (var known : List.of(chunks.firstEntry(), chunks.lastEntry())) {
-                guards.add(new Guard.ModifiedAt(known.getKey(), known.getValue().modRevision()));
-            }
-            var last = chunks.lastEntry().getValue().value();
-            if (last.length < APPEND_BYTES_MAX) {
-                target = chunks.lastKey();
-                content.writeBytes(last);
-            }
-            if (last.length > 0 && last[last.length - 1] != '\n') {
-                content.write('\n');
-            }
-        }
-        content.writeBytes((line + "\n").getBytes(StandardCharsets.UTF_8));
-        return locks.commit(
-                        fences, guards, List.of(new Change.Put(target, content.toByteArray(), 0)))
-                .isPresent();
-    }
-
-    @Override
+ @Override
     public void delete(String key) {
         flush(key);
         var changes = new ArrayList<>(removal(key));
         var epochs = LeaseLocks.EPOCHS + below(key);
         changes.add(new Change.Delete(epochs, epochs + WatchedCopy.LAST));
-        commit(locks.fences(key), changes);
+        values.commit(locks.fences(key), changes);
     }
 
     private static List<Change> removal(String key) {
         var directory = DATA + below(key);
         return List.of(
-                new Change.Delete(DATA + key, end(key)),
+                new Change.Delete(DATA + key, StateValues.end(key)),
                 new Change.Delete(directory, directory + WatchedCopy.LAST));
     }
 
@@ -351,25 +305,24 @@ public final class EtcdStateStore implements StateStore {
         flush(to);
         var fences =
                 Stream.of(from, to).flatMap(key -> locks.fences(key).stream()).distinct().toList();
-        var value = join(session.readLatest(DATA + from, end(from)));
+        var value = values.read(from, true);
         if (value.isPresent()) {
             write(to, value.get(), fences, removal(from));
             return;
         }
         var source = DATA + below(from);
-        var entries = session.readLatest(source, source + WatchedCopy.LAST);
+        var entries = StateValues.written(session.readLatest(source, source + WatchedCopy.LAST));
         if (entries.isEmpty()) {
             throw new NoSuchFileException(location(from));
         }
         entries.forEach((key, entry) ->
-                commit(
+                values.commit(
                         fences,
                         List.of(
                                 new Change.Put(
                                         DATA + below(to) + key.substring(source.length()),
-                                        entry.value(),
-                                        0))));
-        commit(fences, removal(from));
+                                        values.content(key, entry), 0))));
+        values.commit(fences, removal(from));
     }
 
     @Override
@@ -378,7 +331,8 @@ public final class EtcdStateStore implements StateStore {
             if (!isChanging(key) && !copies.isCurrent(key, read(key))) {
                 initialize();
                 try (var _ = copies.lock(key)) {
-                    copies.update(key, latest(key).map(Entry::value));
+                    // Another process may have made a copy that is newer than this one's cache.
+ copies.update(key, values.read(key, problem().isEmpty()));
                 }
             }
             return copies.path(key);
@@ -387,12 +341,11 @@ public final class EtcdStateStore implements StateStore {
         }
     }
 
-    /// Reads an archive. Another process may have made a copy that is newer than this one's cache.
-    private Optional<Entry> latest(String key) {
-        return problem().isPresent() ? session.read(DATA + key) : session.readLatest(DATA + key);
-    }
+    private long counter(String key) {
+ return (problem().isPresent() ? session.read(DATA + key) : session.readLatest(DATA + key)).map(ValueAuthenticator::counter).orElse(0L);
+ }
 
-    private boolean isChanging(String key) {
+ private boolean isChanging(String key) {
         return Thread.currentThread().equals(changing.get(key));
     }
 
@@ -417,7 +370,7 @@ public final class EtcdStateStore implements StateStore {
                                         "cannot store %s in etcd: it exceeds 1 MiB"
                                                 .formatted(copies.path(key)));
                             }
-                            commit(
+                            values.commit(
                                     fences,
                                     archive.map(value -> replace(key, value)).orElse(removal(key)));
                         });

@@ -1,5 +1,8 @@
 package dev.quorate.manager.state.etcd;
 
+import dev.quorate.Text;
+import java.util.regex.Pattern;
+import java.util.HashSet;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.FileLock;
 import dev.quorate.manager.json.JsonFormat;
@@ -37,7 +40,9 @@ final class FileCopies {
     /// Marks a copy that may differ from every archive.
     private static final String CHANGING = "changing";
 
-    private final Path root;
+    private static final Pattern NAME = Pattern.compile("(?!\\.\\.?$)[^/\\x00]+");
+
+ private final Path root;
     private final StateCipher cipher;
     private final Supplier<String> storeId;
     private final ToLongFunction<String> revisions;
@@ -49,14 +54,16 @@ final class FileCopies {
     ///
     /// @param path relative to the archived path
     /// @param content in Base64
-    record Item(String path, String mode, Optional<String> content, Optional<String> target) {}
+    record Item(String path, String mode, Optional<String> content, Optional<String> target) {
+ boolean directory() { return content.isEmpty() && target.isEmpty(); }
+ }
 
     /// Stores an archive, or deletes it if it is empty.
     interface Upload {
         void store(Optional<byte[]> archive) throws IOException;
     }
 
-    /// @param revisions returns the revision at which a key's archive was stored
+    /// @param revisions returns the counter of a key's archive, which rises with every write
     FileCopies(
             Path root,
             StateCipher cipher,
@@ -113,7 +120,7 @@ final class FileCopies {
                 quarantineIfNewer(key);
             }
             mark(key, CHANGING);
-            unpack(path(key), items(archive));
+            unpack(path(key), items(key, archive));
             mark(key, archive);
         }
     }
@@ -154,8 +161,8 @@ final class FileCopies {
         var stored = archive;
         try {
             change.run();
-            var after = pack(path(key));
-            if (!after.equals(items(archive))) {
+            var after = contained(key, pack(path(key)));
+            if (!after.equals(items(key, archive))) {
                 var next =
                         after.isEmpty()
                                 ? Optional.<byte[]>empty()
@@ -189,15 +196,35 @@ final class FileCopies {
         DurableFiles.replace(marker(key), version.getBytes(StandardCharsets.UTF_8));
     }
 
-    private List<Item> items(Optional<byte[]> archive) throws IOException {
-        return archive.isEmpty()
-                ? List.of()
-                : JsonFormat.mapper()
-                        .readValue(cipher.decrypt(archive.get()), Archive.class)
-                        .items();
-    }
+    private List<Item> items(String key, Optional<byte[]> archive) throws IOException {
+ return archive.isEmpty() ? List.of() : contained(key, JsonFormat.mapper().readValue(cipher.decrypt(archive.get()), Archive.class).items());
+ }
 
-    private static List<Item> pack(Path top) throws IOException {
+ /// Checks that each entry is in a directory of the archive, and that each link names a sibling.
+ /// Unpacking then never passes through a link, and no chain of links leaves the tree.
+ private static List<Item> contained(String key, List<Item> items) throws IOException {
+   var directories = new HashSet<String>();
+   var paths = new HashSet<String>();
+   for (var item : items) {
+     var path = item.path();
+     var safe = path.isEmpty() ? item.target().isEmpty()
+         : directories.contains(parent(path)) && NAME.matcher(path.substring(path.lastIndexOf('/') + 1)).matches() && !path.startsWith("/")
+           && item.target().stream().allMatch(NAME.asMatchPredicate());
+     if (!safe || !paths.add(path)) {
+       throw new IOException("cannot share %s: a link or a path leads out of its directory".formatted(Text.printable(key + "/" + path)));
+     }
+     if (item.directory()) {
+       directories.add(path);
+     }
+   }
+   return items;
+ }
+
+ private static String parent(String path) {
+   return path.substring(0, Math.max(0, path.lastIndexOf('/')));
+ }
+
+ private static List<Item> pack(Path top) throws IOException {
         if (!Files.exists(top, LinkOption.NOFOLLOW_LINKS)) {
             return List.of();
         }
@@ -233,25 +260,22 @@ final class FileCopies {
                 items.stream()
                         .sorted(Comparator.comparing(one -> one.target().isPresent()))
                         .toList()) {
-            var path = top.resolve(item.path()).normalize();
-            if (!path.startsWith(top.normalize())) {
-                throw new IOException(
-                        "the archive of %s has an invalid path: %s".formatted(top, item.path()));
-            }
             if (!present.contains(item)) {
-                place(path, item);
-            }
-        }
-        var wanted = items.stream().map(Item::path).toList();
-        for (var item : present.reversed()) {
-            if (!wanted.contains(item.path())) {
-                DurableFiles.deleteTree(top.resolve(item.path()));
-            }
-        }
-    }
+ place(top.resolve(item.path()), item);
+ }
+ }
+ var wanted = items.stream().map(Item::path).toList();
+ var directories = items.stream().filter(Item::directory).map(Item::path).toList();
+ for (var item : present) {
+   // Any other parent is deleted as a whole, or has become a file or a link.
+   if (!wanted.contains(item.path()) && (item.path().isEmpty() || directories.contains(parent(item.path())))) {
+     DurableFiles.deleteTree(top.resolve(item.path()));
+   }
+ }
+ }
 
-    private static void place(Path path, Item item) throws IOException {
-        var directory = item.content().isEmpty() && item.target().isEmpty();
+ private static void place(Path path, Item item) throws IOException {
+        var directory = item.directory();
         if (directory != Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
             DurableFiles.deleteTree(path);
         }

@@ -44,13 +44,15 @@ final class LeaseLocks {
     private static final int CLEANUP_ROUNDS = 15;
 
     private final StateSession session;
-    private final Runnable beforeRelease;
+    private final ValueAuthenticator authenticator;
+ private final Runnable beforeRelease;
     private final Set<Held> held = ConcurrentHashMap.newKeySet();
 
     /// Keys that may exist although nothing uses them, with the remaining rounds.
     private final Map<Guard.Holds, Integer> abandoned = new ConcurrentHashMap<>();
 
-    LeaseLocks(StateSession session, Runnable beforeRelease) {
+    LeaseLocks(StateSession session, ValueAuthenticator authenticator, Runnable beforeRelease) {
+ this.authenticator = authenticator;
         this.session = session;
         this.beforeRelease = beforeRelease;
     }
@@ -139,7 +141,7 @@ final class LeaseLocks {
                                             user,
                                             false,
                                             0);
-                            create(key, JsonRecord.json(mine), List.of(), List.of(), List.of())
+                            create(key, signed(key, mine), List.of(), List.of(), List.of())
                                     .ifPresent(revision ->
                                             taken.add(
                                                     new Held(
@@ -164,7 +166,7 @@ final class LeaseLocks {
                             .formatted(
                                     name,
                                     session.readLatest(key)
-                                            .map(LeaseLocks::holder)
+                                            .map(entry -> holder(key, entry))
                                             .map(Holder::process)
                                             .orElse("another process"),
                                     Text.duration(MUTEX_TIMEOUT)),
@@ -175,16 +177,24 @@ final class LeaseLocks {
         return taken.getFirst()::close;
     }
 
-    private static Holder holder(Entry entry) {
-        return JsonFormat.mapper().readValue(entry.value(), Holder.class);
-    }
+    /// A lock or an epoch can be replayed, which only delays others: hosts enforce the epochs.
+ private byte[] content(String key, Entry entry) {
+   return authenticator.verify(key, ValueAuthenticator.UNCOUNTED, entry.value());
+ }
 
-    private static Change epoch(String key, long epoch) {
-        return new Change.Put(
-                epochKey(key), Long.toString(epoch).getBytes(StandardCharsets.UTF_8), 0);
-    }
+ private Holder holder(String key, Entry entry) {
+   return JsonFormat.mapper().readValue(content(key, entry), Holder.class);
+ }
 
-    private static String epochKey(String lock) {
+ private byte[] signed(String key, Object value) {
+   return authenticator.sign(key, ValueAuthenticator.UNCOUNTED, JsonRecord.json(value));
+ }
+
+ private Change epoch(String key, long epoch) {
+   return new Change.Put(epochKey(key), signed(epochKey(key), epoch), 0);
+ }
+
+ private static String epochKey(String lock) {
         return EPOCHS + lock.substring(LOCKS.length());
     }
 
@@ -218,7 +228,7 @@ final class LeaseLocks {
                 long epoch =
                         last.isPresent()
                                 ? Long.parseLong(
-                                        new String(last.get().value(), StandardCharsets.UTF_8))
+                                        new String(content(epochKey(key), last.get()), StandardCharsets.UTF_8))
                                 : role == Role.OPERATION ? past.highestEpoch() : 0;
                 var mine = Holder.self(what, user, yields, epoch + 1);
                 var unchanged =
@@ -227,7 +237,7 @@ final class LeaseLocks {
                 var revision =
                         create(
                                 key,
-                                JsonRecord.json(mine),
+                                signed(key, mine),
                                 fences(scope),
                                 List.of(unchanged),
                                 List.of(epoch(key, mine.epoch())));
@@ -243,7 +253,7 @@ final class LeaseLocks {
                 }
                 current = session.readLatest(key);
             }
-            throw LockManager.busy(LeaseLocks.holder(current.get()));
+            throw LockManager.busy(LeaseLocks.this.holder(key, current.get()));
         }
 
         @Override
@@ -252,7 +262,7 @@ final class LeaseLocks {
                 var claim =
                         new Guard.Holds(
                                 key(role) + ".claim",
-                                JsonRecord.json(Holder.self(what, user, false, 0)));
+                                signed(key(role) + ".claim", Holder.self(what, user, false, 0)));
                 create(claim.key(), claim.value(), List.of(), List.of(), List.of())
                         .ifPresent(_ -> claims.put(role, claim));
             }
@@ -266,13 +276,17 @@ final class LeaseLocks {
 
         @Override
         public Optional<Holder> claimant(Role role) {
-            return session.read(key(role) + ".claim").map(LeaseLocks::holder);
+            return read(key(role) + ".claim");
         }
 
         @Override
         public Optional<Holder> holder(Role role) {
-            return session.read(key(role)).map(LeaseLocks::holder);
-        }
+            return read(key(role));
+ }
+
+ private Optional<Holder> read(String key) {
+ return session.read(key).map(entry -> LeaseLocks.this.holder(key, entry));
+ }
     }
 
     /// A lock that was handed out. The revision at which its key was created identifies it.
@@ -330,14 +344,14 @@ final class LeaseLocks {
                             mine.user(),
                             mine.yields(),
                             Math.max(seen, epoch()) + 1);
-            var value = JsonRecord.json(raised);
+            var value = signed(key, raised);
             long lease = session.readLatest(key).orElseThrow(LockManager::lockLost).lease();
             try {
                 session.commit(
                                 List.of(guard()),
                                 List.of(
                                         new Change.Put(key, value, lease),
-                                        LeaseLocks.epoch(key, raised.epoch())))
+                                        LeaseLocks.this.epoch(key, raised.epoch())))
                         .orElseThrow(LockManager::lockLost);
             } catch (OperatorException unknown) {
                 abandoned.put(new Guard.Holds(key, value), CLEANUP_ROUNDS);
@@ -354,7 +368,7 @@ final class LeaseLocks {
             StateSession.cleanUp(beforeRelease);
             synchronized (this) {
                 StateSession.cleanUp(
-                        () -> released |= remove(new Guard.Holds(key, JsonRecord.json(mine))));
+                        () -> released |= remove(new Guard.Holds(key, signed(key, mine))));
                 held.remove(this);
             }
         }

@@ -51,7 +51,7 @@ create_user() {
 lock_data() {
     pid=$(etcd_on "$data")
     [ -z "$pid" ] || fail DATA_IN_USE "etcd (PID $pid) is running on $data"
-    [ -e "$state/guard/lock" ] || return 0
+    [ -f "$state/guard/lock" ] || return 0
     exec 9<"$state/guard/lock"
     flock -w 2 9 || fail DATA_IN_USE "$data is in use by another process"
 }
@@ -77,22 +77,23 @@ write_record() {
         [ ! -e "$data/member" ] || fail HOST_OCCUPIED "the data directory already contains data"
         own_data
     fi
-    [ "$(base64 -w 0 "$record" 2>/dev/null)" = "$2" ] || fail HOST_OCCUPIED "the record has just changed"
+    [ "$(read_file "$record" 2>/dev/null | base64 -w 0)" = "$2" ] || fail HOST_OCCUPIED "the record has just changed"
     put "$record" 0600 $user "$1"
 }
 
-# receive DIRECTORY CHECKSUMS. Unpacks standard input into $incoming. Other changes may run meanwhile, so the epoch
-# is checked again afterwards.
+# receive DIRECTORY CHECKSUMS RUNNER. Unpacks standard input into $incoming. RUNNER is as_etcd, or env for root. Other
+# changes may run meanwhile, so the epoch is checked again afterwards.
 receive() {
     rm -rf "$1/.incoming-$cluster".*
-    incoming=$(mktemp -d "$1/.incoming-$cluster.XXXXXX")
+    incoming=$1/.incoming-$cluster.$$
     trap 'rm -rf "$incoming"' EXIT
     trap 'exit 1' HUP PIPE TERM
     exec 8>&- 9>&-
-    tar -xz --no-same-owner -C "$incoming"
-    (cd "$incoming" && printf %s "$2" | sha256sum --status -c) ||
+    $3 mkdir "$incoming"
+    $3 tar -xz --no-same-owner -C "$incoming"
+    printf %s "$2" | $3 sh -c 'cd "$1" && sha256sum --status -c' - "$incoming" ||
         fail UPLOAD_MISMATCH "the uploaded files do not match their SHA-256 digests"
-    find "$incoming" -exec sync {} +
+    $3 find "$incoming" -exec sync {} +
     fence
 }
 
@@ -100,7 +101,7 @@ receive() {
 install_binary() {
     fence
     directory "${1%/*}"
-    receive "${1%/*}" "$2"
+    receive "${1%/*}" "$2" env
     chmod 0755 "$incoming/${1##*/}"
     mv -fT "$incoming/${1##*/}" "$1"
     durable "$1" "${1%/*}"
@@ -117,14 +118,13 @@ install_data() {
     require_no_data
     own_data
     rm -rf "$staged"
-    receive "$data" "$1"
+    receive "$data" "$1" as_etcd
     move_into_place "$incoming"
 }
 
 move_into_place() {
     require_no_data
-    chown -hR $user: "$1/member"
-    mv -T "$1/member" "$data/member"
+    as_etcd mv -T "$1/member" "$data/member"
     durable "$data"
 }
 
@@ -135,14 +135,14 @@ stage_data() {
     discard_staged
     create_user
     own_data
-    receive "$data" "$1"
-    mv -T "$incoming" "$staged"
+    receive "$data" "$1" as_etcd
+    as_etcd mv -T "$incoming" "$staged"
 }
 
 install_staged() {
     fence
     move_into_place "$staged"
-    rmdir "$staged"
+    as_etcd rmdir "$staged"
 }
 
 discard_staged() {
@@ -251,7 +251,8 @@ stop() {
 }
 
 # quarantine NAME. Prints the directory. The order of the steps is that of Quarantine.java, and so is the choice of
-# the directory that an interrupted call has left.
+# the directory that an interrupted call has left. It belongs to root, which can still write when etcd has filled the
+# disk, and which keeps the data from the next member.
 quarantine() {
     fence
     # A removed member exits at once, each time that systemd restarts it.
@@ -269,9 +270,9 @@ quarantine() {
     [ -n "$has_data" ] || [ -e "$record" ] || return 0
     target=
     for old in "$data"/quarantine-[0-9]*Z-*; do
-        [ -d "$old" ] && [ ! -L "$old" ] || continue
+        [ -d "$old" ] && [ ! -L "$old" ] && [ -O "$old" ] || continue
         if [ -e "$old/quorate.json" ]; then
-            [ "$(sha256sum <"$old/quorate.json")" = "$(cat "$record" 2>/dev/null | sha256sum)" ] || continue
+            [ "$(read_file "$old/quorate.json" | sha256sum)" = "$(read_file "$record" 2>/dev/null | sha256sum)" ] || continue
             [ -z "$has_data" ] || [ ! -e "$old/member" ] || continue
         else
             [ ! -e "$old/member" ] || continue
@@ -281,16 +282,18 @@ quarantine() {
     if [ -z "$target" ]; then
         directory "$data"
         target=$data/$1 number=1
-        while [ -e "$target" ]; do target=$data/$1-$((number += 1)); done
+        while [ -e "$target" ] || [ -L "$target" ]; do target=$data/$1-$((number += 1)); done
         mkdir "$target"
         durable "$data"
     fi
-    if [ -e "$record" ]; then
-        content=$(cat "$record" && echo .)
-        put "$target/quorate.json" 0600 root "${content%.}"
+    enter "${target##*/}"
+    [ -O . ] || fail HOST_OCCUPIED "$target was replaced by another user"
+    if [ -e "$record" ] && [ ! -L "$record" ]; then
+        content=$(read_file "$record" && echo .)
+        put ./quorate.json 0600 root "${content%.}"
     fi
-    [ -z "$has_data" ] || mv -T "$data/member" "$target/member"
-    durable "$target" "$data"
+    [ -z "$has_data" ] || mv -T "$data/member" ./member
+    durable . "$data"
     rm -rf "$record" "$data/.incoming-$cluster".*
     [ ! -d "$state/guard" ] || durable "$state/guard"
     printf %s "$target"

@@ -20,7 +20,7 @@ inspect() {
     # A failed disk must not look like a missing file.
     case $(stat -c %F "$record" 2>&1) in
         *'No such file or directory'*) ;;
-        *) content=$(head -c 5000 "$record" && echo .) && printf %s "${content%.}" | encoded record || exit 1 ;;
+        *) content=$(read_file "$record" && echo .) && printf %s "${content%.}" | encoded record || exit 1 ;;
     esac
     case $(stat -L -c %F "$data/member" 2>&1) in
         directory)
@@ -65,14 +65,14 @@ binaries() {
 
 # Runs the etcdutl at $1, and prints its last line if it fails. It only reads, so the member may be running.
 check_v2store() {
-    output=$("$1" check v2store --data-dir "$data" 2>&1) || printf '%s\n' "${output:-no output}" | tail -n 1
+    output=$(as_etcd "$1" check v2store --data-dir "$data" 2>&1) || printf '%s\n' "${output:-no output}" | tail -n 1
 }
 
 quarantined() {
     for directory in "$data"/quarantine-*; do
         [ -d "$directory" ] && [ ! -L "$directory" ] || continue
         printf '%s %s ' "${directory##*/}" "$(du -sb "$directory" | cut -f 1)"
-        head -c 5000 "$directory/quorate.json" 2>/dev/null | base64 -w 0
+        read_file "$directory/quorate.json" 2>/dev/null | base64 -w 0
         echo
     done
 }
@@ -93,5 +93,6 @@ reaches() {
 
 # copy_data DIRECTORY. The exit code of tar is 1 if a running etcd has written to a file meanwhile.
 copy_data() {
-    tar -c -I 'gzip -1' --exclude '*.tmp' -C "$data/$1" . || [ $? = 1 ]
+    enter "$1"
+    tar -c -I 'gzip -1' --exclude '*.tmp' . || [ $? = 1 ]
 }
