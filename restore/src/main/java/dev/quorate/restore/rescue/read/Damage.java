@@ -21,7 +21,10 @@ public record Damage(String directory, Kind kind, String description, List<Strin
         DATABASE_META("invalid database", "checksum error", "file size too small"),
         DATABASE_TRUNCATED("unexpected fault address", "file size too small"),
         DATABASE_PAGES(
-                "Page expected to be", "failed to get all reachable pages", NO_SNAPSHOT_FILE),
+                "Page expected to be",
+                "failed to get all reachable pages",
+                "failed to unmarshal mvccpb.KeyValue",
+                NO_SNAPSHOT_FILE),
         LOG_MISSING("has already been bootstrapped", "wal: file not found"),
         LOG_DAMAGED("crc mismatch", "max entry size limit exceeded", "unexpected EOF"),
         LOG_TORN("unexpected EOF"),
