@@ -1,10 +1,10 @@
 package dev.quorate.app;
 
-import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.app.restore.ExternalBinaries;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.restore.ExternalBinaries;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -67,28 +67,39 @@ public record EtcdReleaseService(AppContext app) {
             throws IOException, InterruptedException {
         try (var progress = new InstallProgress(listener)) {
             var releases = app.releases().forPlatform(platform);
-            return installed(from == null ? releases.install(version, progress) : releases.importFrom(version, from, sha256, progress));
- }
- }
+            return installed(
+                    from == null
+                            ? releases.install(version, progress)
+                            : releases.importFrom(version, from, sha256, progress));
+        }
+    }
 
- /// Copies the binaries of a member of an external cluster.
- public Installed copy(@Nullable String name, ProgressListener progress) throws IOException, InterruptedException {
-   try (var cluster = app.open(name)) {
-     if (!cluster.isExternal()) {
-       throw new OperatorException(Failure.REFUSED, ErrorCode.CLUSTER_MANAGED, "cluster \"%s\" runs binaries that Quorate has installed".formatted(cluster.name()), "Nothing was changed.", "quorate etcd install " + cluster.spec().version());
-     }
-     return installed(new ExternalBinaries(app, cluster).copy(progress));
-   }
- }
+    /// Copies the binaries of a member of an external cluster.
+    public Installed copy(@Nullable String name, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var cluster = app.open(name)) {
+            if (!cluster.isExternal()) {
+                throw new OperatorException(
+                        Failure.REFUSED,
+                        ErrorCode.CLUSTER_MANAGED,
+                        "cluster \"%s\" runs binaries that Quorate has installed"
+                                .formatted(cluster.name()),
+                        "Nothing was changed.",
+                        "quorate etcd install " + cluster.spec().version());
+            }
+            return installed(new ExternalBinaries(app, cluster).copy(progress));
+        }
+    }
 
- private static Installed installed(EtcdBinaries binaries) {
- var digests = new LinkedHashMap<String, String>();
-            binaries.digests()
-                    .forEach((binary, digest) -> digests.put(binary.fileName(), digest.toString()));
-            return new Installed(
-                    binaries.version().toString(),
-                    binaries.origin().label(),
-                    binaries.detail(),
-                    binaries.directory().toString(),
-                    digests); }
+    private static Installed installed(EtcdBinaries binaries) {
+        var digests = new LinkedHashMap<String, String>();
+        binaries.digests()
+                .forEach((binary, digest) -> digests.put(binary.fileName(), digest.toString()));
+        return new Installed(
+                binaries.version().toString(),
+                binaries.origin().label(),
+                binaries.detail(),
+                binaries.directory().toString(),
+                digests);
+    }
 }

@@ -1,6 +1,5 @@
 package dev.quorate.app;
 
-import java.util.function.UnaryOperator;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -21,6 +20,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// The connections of one command to state stores in etcd, by URL.
 final class SharedStates {
@@ -72,7 +72,9 @@ final class SharedStates {
         open.clear();
     }
 
-    private record AgeCipher(String url, Path file, AgeIdentities identities, UnaryOperator<byte[]> hmac) implements StateCipher {
+    private record AgeCipher(
+            String url, Path file, AgeIdentities identities, UnaryOperator<byte[]> hmac)
+            implements StateCipher {
         static StateCipher of(String url, Map<String, String> variables) throws IOException {
             var variable = EtcdStateSettings.IDENTITY;
             var remedy =
@@ -87,17 +89,20 @@ final class SharedStates {
                                             remedy));
             try {
                 var identities = AgeIdentities.read(file);
- return new AgeCipher(url, file, identities, identities.hmac("quorate.dev/state/v1"));
+                return new AgeCipher(
+                        url, file, identities, identities.hmac("quorate.dev/state/v1"));
             } catch (OperatorException invalid) {
                 throw EtcdStateSettings.invalid(variable + ": " + invalid.problem(), remedy);
             }
         }
 
         @Override
- public byte[] mac(byte[] message) { return hmac.apply(message); }
+        public byte[] mac(byte[] message) {
+            return hmac.apply(message);
+        }
 
- @Override
- public byte[] encrypt(byte[] plain) throws IOException {
+        @Override
+        public byte[] encrypt(byte[] plain) throws IOException {
             var encrypted = new ByteArrayOutputStream();
             try (var out = identities.recipients().encrypt(encrypted)) {
                 out.write(plain);

@@ -1,6 +1,5 @@
 package dev.quorate.cli;
 
-import dev.quorate.cli.admin.EtcdCopyCommand;
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonNotifyTestCommand;
@@ -8,6 +7,7 @@ import dev.quorate.cli.admin.DaemonRunCommand;
 import dev.quorate.cli.admin.DaemonStatusCommand;
 import dev.quorate.cli.admin.DoctorCommand;
 import dev.quorate.cli.admin.EtcdCommand;
+import dev.quorate.cli.admin.EtcdCopyCommand;
 import dev.quorate.cli.admin.EtcdInstallCommand;
 import dev.quorate.cli.admin.EtcdListCommand;
 import dev.quorate.cli.admin.EtcdctlCommand;
@@ -361,6 +361,7 @@ final class Commands {
                 "etcd",
                 EtcdCommand::new,
                 new Verb("list", EtcdListCommand::new),
-                new Verb("install", EtcdInstallCommand::new), new Verb("copy", EtcdCopyCommand::new));
+                new Verb("install", EtcdInstallCommand::new),
+                new Verb("copy", EtcdCopyCommand::new));
     }
 }

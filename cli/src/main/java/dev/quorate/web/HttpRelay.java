@@ -1,9 +1,5 @@
 package dev.quorate.web;
 
-import java.util.function.Function;
-import java.util.LinkedHashSet;
-import java.util.Set;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,10 +10,11 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 
 /// Accepts connections, and relays them as plain HTTP to the JDK's server on a loopback port. That
 /// server cannot accept HTTPS and plain HTTP on one port, and refuses new connections while idle
@@ -36,76 +33,87 @@ final class HttpRelay implements AutoCloseable {
     private final InetSocketAddress backend;
     private final Optional<ServerCertificate> certificate;
 
- /// In the order of their last request, or else their arrival.
- private final Set<Connection> connections = new LinkedHashSet<>();
+    /// In the order of their last request, or else their arrival.
+    private final Set<Connection> connections = new LinkedHashSet<>();
 
- private static final class Connection {
-   private final Socket client;
-   private final Socket server = new Socket();
-   private volatile Transport transport = Transport.NETWORK;
-   private boolean busy;
+    private static final class Connection {
+        private final Socket client;
+        private final Socket server = new Socket();
+        private volatile Transport transport = Transport.NETWORK;
+        private boolean busy;
 
-   Connection(Socket client) { this.client = client; }
- }
+        Connection(Socket client) {
+            this.client = client;
+        }
+    }
 
- HttpRelay(InetSocketAddress address, InetSocketAddress backend, Optional<ServerCertificate> certificate) throws IOException {
- this.listener = new ServerSocket(address.getPort(), WebServer.MAX_CONNECTIONS, address.getAddress());
- this.backend = backend;
- this.certificate = certificate;
- Thread.ofVirtual().name("http-relay").start(this::accept);
- }
+    HttpRelay(
+            InetSocketAddress address,
+            InetSocketAddress backend,
+            Optional<ServerCertificate> certificate)
+            throws IOException {
+        this.listener =
+                new ServerSocket(
+                        address.getPort(), WebServer.MAX_CONNECTIONS, address.getAddress());
+        this.backend = backend;
+        this.certificate = certificate;
+        Thread.ofVirtual().name("http-relay").start(this::accept);
+    }
 
- int port() {
+    int port() {
         return listener.getLocalPort();
     }
 
     /// Computes a response. Its connection is not closed for a new one meanwhile.
- ///
- /// @param relayed the address from which the backend has received the request
- /// @param handler receives how the client is connected
- Response serve(SocketAddress relayed, Function<Transport, Response> handler) {
-   var transport = mark(relayed, true);
-   try {
-     return handler.apply(transport);
-   } finally {
-     var _ = mark(relayed, false);
-   }
- }
+    ///
+    /// @param relayed the address from which the backend has received the request
+    /// @param handler receives how the client is connected
+    Response serve(SocketAddress relayed, Function<Transport, Response> handler) {
+        var transport = mark(relayed, true);
+        try {
+            return handler.apply(transport);
+        } finally {
+            var _ = mark(relayed, false);
+        }
+    }
 
- private synchronized Transport mark(SocketAddress relayed, boolean busy) {
-   var found = connections.stream().filter(each -> relayed.equals(each.server.getLocalSocketAddress())).findAny();
-   found.ifPresent(connection -> {
-     connection.busy = busy;
-     connections.remove(connection);
-     connections.add(connection);
-   });
-   return found.map(connection -> connection.transport).orElse(Transport.NETWORK);
- }
+    private synchronized Transport mark(SocketAddress relayed, boolean busy) {
+        var found =
+                connections.stream()
+                        .filter(each -> relayed.equals(each.server.getLocalSocketAddress()))
+                        .findAny();
+        found.ifPresent(connection -> {
+            connection.busy = busy;
+            connections.remove(connection);
+            connections.add(connection);
+        });
+        return found.map(connection -> connection.transport).orElse(Transport.NETWORK);
+    }
 
- /// Above the limit, closes the connection that has been idle longest, which may be the new one.
- private synchronized void admit(Connection connection) {
-   connections.add(connection);
-   if (connections.size() > WebServer.MAX_CONNECTIONS) {
-     end(connections.stream().filter(each -> !each.busy).findFirst().orElseThrow());
-   }
- }
+    /// Above the limit, closes the connection that has been idle longest, which may be the new one.
+    private synchronized void admit(Connection connection) {
+        connections.add(connection);
+        if (connections.size() > WebServer.MAX_CONNECTIONS) {
+            end(connections.stream().filter(each -> !each.busy).findFirst().orElseThrow());
+        }
+    }
 
- private synchronized void end(Connection connection) {
-   connections.remove(connection);
-   try (var _ = connection.server) {
-     connection.client.close();
-   } catch (IOException failed) {
-     LOG.atDebug().log("cannot close a connection", failed);
-   }
- }
+    private synchronized void end(Connection connection) {
+        connections.remove(connection);
+        try (var _ = connection.server) {
+            connection.client.close();
+        } catch (IOException failed) {
+            LOG.atDebug().log("cannot close a connection", failed);
+        }
+    }
 
- private void accept() {
+    private void accept() {
         while (!listener.isClosed()) {
             try {
                 var connection = new Connection(listener.accept());
- admit(connection);
- Thread.startVirtualThread(() -> relay(connection));
- } catch (IOException failed) {
+                admit(connection);
+                Thread.startVirtualThread(() -> relay(connection));
+            } catch (IOException failed) {
                 // The listener was closed, or the process has run out of file descriptors for now.
                 LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
             }
@@ -113,32 +121,36 @@ final class HttpRelay implements AutoCloseable {
     }
 
     private void relay(Connection connection) {
- var client = connection.client;
- var server = connection.server;
- try {
- client.setTcpNoDelay(true);
- client.setSoTimeout(FIRST_BYTE_MILLIS);
- var first = client.getInputStream().readNBytes(1);
- client.setSoTimeout(IDLE_MILLIS);
- server.setTcpNoDelay(true);
- server.connect(backend);
- var tls = certificate.filter(_ -> first.length == 1 && first[0] == HANDSHAKE);
- connection.transport = tls.isPresent() ? Transport.TLS : Transport.plain(client.getInetAddress());
- var plain = client;
- if (tls.isPresent()) {
- plain = tls.get().sockets().createSocket(client, new ByteArrayInputStream(first), true);
- } else {
- server.getOutputStream().write(first);
- }
- copy(client, plain, server);
- } catch (IOException | InterruptedException ended) {
- LOG.atDebug().log("connection ended: {}", ended.toString());
- } finally {
- end(connection);
- }
- }
+        var client = connection.client;
+        var server = connection.server;
+        try {
+            client.setTcpNoDelay(true);
+            client.setSoTimeout(FIRST_BYTE_MILLIS);
+            var first = client.getInputStream().readNBytes(1);
+            client.setSoTimeout(IDLE_MILLIS);
+            server.setTcpNoDelay(true);
+            server.connect(backend);
+            var tls = certificate.filter(_ -> first.length == 1 && first[0] == HANDSHAKE);
+            connection.transport =
+                    tls.isPresent() ? Transport.TLS : Transport.plain(client.getInetAddress());
+            var plain = client;
+            if (tls.isPresent()) {
+                plain =
+                        tls.get()
+                                .sockets()
+                                .createSocket(client, new ByteArrayInputStream(first), true);
+            } else {
+                server.getOutputStream().write(first);
+            }
+            copy(client, plain, server);
+        } catch (IOException | InterruptedException ended) {
+            LOG.atDebug().log("connection ended: {}", ended.toString());
+        } finally {
+            end(connection);
+        }
+    }
 
- /// @param plain the client's socket, or the TLS socket on top of it
+    /// @param plain the client's socket, or the TLS socket on top of it
     private static void copy(Socket client, Socket plain, Socket server)
             throws IOException, InterruptedException {
         var responses =

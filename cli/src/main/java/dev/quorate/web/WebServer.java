@@ -54,7 +54,7 @@ public final class WebServer implements AutoCloseable {
         System.setProperty("sun.net.httpserver.maxReqTime", "5");
         System.setProperty("sun.net.httpserver.maxRspTime", Integer.toString(RESPONSE_SECONDS));
         // The relay enforces the limit. The server notices a closed connection only later.
- System.setProperty("jdk.httpserver.maxConnections", Integer.toString(16 * MAX_CONNECTIONS));
+        System.setProperty("jdk.httpserver.maxConnections", Integer.toString(16 * MAX_CONNECTIONS));
         System.setProperty("sun.net.httpserver.nodelay", "true");
     }
 
@@ -77,12 +77,15 @@ public final class WebServer implements AutoCloseable {
     public WebServer(InetSocketAddress address, Routes routes) throws IOException {
         this.requested = address;
         this.routes = routes;
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), MAX_CONNECTIONS);
-server.setExecutor(threads);
+        server =
+                HttpServer.create(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        MAX_CONNECTIONS);
+        server.setExecutor(threads);
         server.createContext("/", this::handle);
         try {
             relay = new HttpRelay(address, server.getAddress(), routes.access().certificate());
-} catch (IOException taken) {
+        } catch (IOException taken) {
             // The JDK closes the selector only if the server has run.
             server.start();
             server.stop(0);
@@ -92,9 +95,7 @@ server.setExecutor(threads);
     }
 
     public InetSocketAddress address() {
-        return new InetSocketAddress(
-                requested.getAddress(),
-                relay.port());
+        return new InetSocketAddress(requested.getAddress(), relay.port());
     }
 
     /// Returns the URL of the dashboard, or empty if no request could pass the access control.
@@ -128,7 +129,10 @@ server.setExecutor(threads);
                     .forEach((name, values) ->
                             headers.put(name.toLowerCase(Locale.ROOT), values.getFirst()));
             var request = Request.of(exchange.getRequestURI(), headers);
- var response = relay.serve(exchange.getRemoteAddress(), transport -> respond(exchange, request, transport));
+            var response =
+                    relay.serve(
+                            exchange.getRemoteAddress(),
+                            transport -> respond(exchange, request, transport));
             HEADERS.forEach(exchange.getResponseHeaders()::set);
             response.headers().forEach(exchange.getResponseHeaders()::set);
             exchange.getResponseHeaders().set("Content-Type", response.contentType());

@@ -1,13 +1,12 @@
 package dev.quorate.backup.encryption;
 
-import java.util.function.UnaryOperator;
-import com.google.common.hash.Hashing;
 import com.exceptionfactory.jagged.PayloadException;
 import com.exceptionfactory.jagged.RecipientStanzaReader;
 import com.exceptionfactory.jagged.UnsupportedRecipientStanzaException;
 import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFactory;
 import com.exceptionfactory.jagged.x25519.X25519KeyFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
+import com.google.common.hash.Hashing;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -25,6 +24,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 import javax.crypto.spec.SecretKeySpec;
 
@@ -126,13 +126,15 @@ public final class AgeIdentities {
     }
 
     /// Returns HMAC-SHA256 with a key that is derived from the first identity, for one purpose.
- public UnaryOperator<byte[]> hmac(String purpose) {
-   var key = Hashing.hmacSha256(texts.getFirst().getBytes(StandardCharsets.US_ASCII)).hashString(purpose, StandardCharsets.US_ASCII);
-   var hmac = Hashing.hmacSha256(key.asBytes());
-   return message -> hmac.hashBytes(message).asBytes();
- }
+    public UnaryOperator<byte[]> hmac(String purpose) {
+        var key =
+                Hashing.hmacSha256(texts.getFirst().getBytes(StandardCharsets.US_ASCII))
+                        .hashString(purpose, StandardCharsets.US_ASCII);
+        var hmac = Hashing.hmacSha256(key.asBytes());
+        return message -> hmac.hashBytes(message).asBytes();
+    }
 
- public boolean any() {
+    public boolean any() {
         return !keys.isEmpty();
     }
 

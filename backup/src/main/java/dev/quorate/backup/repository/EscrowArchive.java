@@ -162,13 +162,16 @@ public final class EscrowArchive {
             }
         }
         for (var each : archive.entries.entrySet()) {
- // A link at the top would lead into another tree, and nothing is written through a link.
- var name = each.getKey();
- if (!each.getValue().link().isEmpty() && (!name.contains("/") || !archive.entries.subMap(name + "/", name + "0").isEmpty())) {
-   throw new DocumentException("it has an unsafe entry: " + name);
- }
- }
- var signature = archive.entries.remove(SIGNATURE);
+            // A link at the top would lead into another tree, and nothing is written through a
+            // link.
+            var name = each.getKey();
+            if (!each.getValue().link().isEmpty()
+                    && (!name.contains("/")
+                            || !archive.entries.subMap(name + "/", name + "0").isEmpty())) {
+                throw new DocumentException("it has an unsafe entry: " + name);
+            }
+        }
+        var signature = archive.entries.remove(SIGNATURE);
         if (signature == null) {
             throw new DocumentException("it is not signed");
         }

@@ -1,7 +1,5 @@
 package dev.quorate.app.adoption;
 
-import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.app.restore.ExternalBinaries;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
@@ -18,6 +16,7 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.doctor.ServerCheck;
 import dev.quorate.app.doctor.Servers;
+import dev.quorate.app.restore.ExternalBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -40,6 +39,7 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDecoder;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
@@ -351,8 +351,10 @@ public record AdoptionService(AppContext app) {
                 // From here on, the earlier fingerprint may be outdated even if the backup fails.
                 progress.note("Created the signing key " + cluster.pki().signer().verifyingKey());
             }
-            new ExternalBinaries(app, cluster).copyIfMissing(EtcdVersion.reported(plan.summary().version()).orElseThrow(), progress);
- if (lineage.isPresent()) {
+            new ExternalBinaries(app, cluster)
+                    .copyIfMissing(
+                            EtcdVersion.reported(plan.summary().version()).orElseThrow(), progress);
+            if (lineage.isPresent()) {
                 // The first backup then reports it if etcd no longer has this history.
                 var _ =
                         CurrentLineage.update(

@@ -108,22 +108,26 @@ public final class ClusterLocks {
         freeSince.keySet().retainAll(names);
         var claimWasOpen = claims.get() > 0;
         var others = new HashMap<String, List<StoredClusterState>>();
- var reporting = new ArrayList<StoredClusterState>();
+        var reporting = new ArrayList<StoredClusterState>();
         for (var name : names) {
             var state = directory.clusterDirectory(name);
             try {
- var holder = owned.containsKey(name) ? Optional.<Holder>empty() : state.locks().holder(Role.LEADER);
- if (holder.isPresent()) {
-   if (reportsFailure(state)) {
-     reporting.add(state);
-   }
-   others.computeIfAbsent(holder.get().process(), _ -> new ArrayList<>()).add(state);
- }
- } catch (OperatorException unreadable) {
-   LOG.debug("cannot count {}", name, unreadable);
- }
- }
- int taken = owned.size() + others.values().stream().mapToInt(List::size).sum();
+                var holder =
+                        owned.containsKey(name)
+                                ? Optional.<Holder>empty()
+                                : state.locks().holder(Role.LEADER);
+                if (holder.isPresent()) {
+                    if (reportsFailure(state)) {
+                        reporting.add(state);
+                    }
+                    others.computeIfAbsent(holder.get().process(), _ -> new ArrayList<>())
+                            .add(state);
+                }
+            } catch (OperatorException unreadable) {
+                LOG.debug("cannot count {}", name, unreadable);
+            }
+        }
+        int taken = owned.size() + others.values().stream().mapToInt(List::size).sum();
         daemons = Math.max(1, directory.daemons().size());
         share = Math.ceilDiv(taken + freeSince.size(), daemons);
         var failing = failing(reporting);
@@ -153,9 +157,11 @@ public final class ClusterLocks {
         var since = new HashMap<String, Long>();
         for (var state : clusters) {
             long first = failingSince.getOrDefault(state.name(), System.nanoTime());
-                since.put(state.name(), first);
-                if (hasPassed(FAILURE_DELAY, first)) {
-                    failing.add(state); } }
+            since.put(state.name(), first);
+            if (hasPassed(FAILURE_DELAY, first)) {
+                failing.add(state);
+            }
+        }
         failingSince = since;
         return failing;
     }

@@ -253,15 +253,17 @@ public final class RescueService implements Closeable {
                         .filter(version -> version.runnable().equals(version))
                         .findFirst();
         try {
- return app.binaries(installed.or(() -> ForeignSnapshot.release(minor)).orElseThrow(), progress);
- } catch (OperatorException unavailable) {
-   var copy = app.releases().findOnlyCopy(minor).orElseThrow(() -> unavailable);
-   progress.note("Using the copy of etcd %s from %s".formatted(copy.version(), copy.detail()));
-   return copy;
- }
- }
+            return app.binaries(
+                    installed.or(() -> ForeignSnapshot.release(minor)).orElseThrow(), progress);
+        } catch (OperatorException unavailable) {
+            var copy = app.releases().findOnlyCopy(minor).orElseThrow(() -> unavailable);
+            progress.note(
+                    "Using the copy of etcd %s from %s".formatted(copy.version(), copy.detail()));
+            return copy;
+        }
+    }
 
- @Override
+    @Override
     public void close() {
         directories.forEach(DataDirectory::close);
     }

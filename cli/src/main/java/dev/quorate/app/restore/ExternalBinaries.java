@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -12,14 +11,13 @@ import dev.quorate.manager.host.ssh.ServingProcess;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -58,17 +56,19 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
                 copy(progress);
             }
         } catch (OperatorException | IOException _) {
- // Most machines can download a release, and a drill that cannot prints the remedies.
+            // Most machines can download a release, and a drill that cannot prints the remedies.
         }
     }
 
-    /// Copies and pins the binaries of the first healthy member on this machine or on a host of
-    /// the spec.
+    /// Copies and pins the binaries of the first healthy member on this machine or on a host of the
+    /// spec.
     public EtcdBinaries copy(ProgressListener progress) throws IOException, InterruptedException {
         var reasons = new LinkedHashSet<String>();
         var members = cluster.observe(AppContext.PROBE_TIMEOUT).voters();
         for (var member : members.stream().filter(MemberView::healthy).toList()) {
-            var version = EtcdVersion.reported(member.answered().orElseThrow().version()).orElseThrow(() -> new IOException("etcd reports an unknown version"));
+            var version =
+                    EtcdVersion.reported(member.answered().orElseThrow().version())
+                            .orElseThrow(() -> new IOException("etcd reports an unknown version"));
             var endpoint = member.endpoint();
             for (var host : hosts(endpoint.address())) {
                 var node = new SshConnection(host, app.sshRoot(), "-c " + cluster.name());
@@ -103,7 +103,8 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
                         .formatted(
                                 cluster.name(),
                                 reasons.isEmpty()
-                                        ? "no healthy member is on this machine or on a host of the spec"
+                                        ? "no healthy member is on this machine or on a host of the"
+                                                + " spec"
                                         : String.join("; ", reasons)),
                 "Nothing was installed or run.",
                 "quorate etcd install VERSION --from FILE  # an official release archive");

@@ -1,10 +1,10 @@
 package dev.quorate.cli.admin;
 
-import dev.quorate.cli.output.ExitCode;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

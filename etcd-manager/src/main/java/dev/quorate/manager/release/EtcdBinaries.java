@@ -145,7 +145,7 @@ public record EtcdBinaries(
                             + "quorate etcd install %s --from %s  # instead, if the change was intended"
                                     .formatted(version, directory);
             case COPIED -> "quorate etcd copy -c NAME  # copies the binaries again";
- case OFFICIAL, GO_MODULES, DEBIAN, IMPORTED ->
+            case OFFICIAL, GO_MODULES, DEBIAN, IMPORTED ->
                     "quorate etcd install %s%s  # reinstalls the binaries"
                             .formatted(version, platformOption());
         };

@@ -31,12 +31,14 @@ public final class VersionProbe {
     }
 
     /// Checks that a directory contains the binaries of a version. Returns the problem, if any.
-    public Optional<String> problem(Path directory, EtcdVersion wanted) throws InterruptedException {
- return problem(directory, wanted, true);
- }
+    public Optional<String> problem(Path directory, EtcdVersion wanted)
+            throws InterruptedException {
+        return problem(directory, wanted, true);
+    }
 
- /// @param trusted whether the binaries may be run
- public Optional<String> problem(Path directory, EtcdVersion wanted, boolean trusted) throws InterruptedException {
+    /// @param trusted whether the binaries may be run
+    public Optional<String> problem(Path directory, EtcdVersion wanted, boolean trusted)
+            throws InterruptedException {
         for (var binary : EtcdBinary.of(wanted)) {
             var file = directory.resolve(binary.fileName());
             if (!Files.isRegularFile(file) || !Files.isExecutable(file)) {

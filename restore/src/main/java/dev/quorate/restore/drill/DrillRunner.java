@@ -94,7 +94,8 @@ public final class DrillRunner {
         var manifest = plan.point().chain().base().manifest();
         source.backups().requireDecryptable(manifest);
         try (var workspace = DrillWorkspace.acquire(stateDirectory, manifest.cluster())) {
-            var drill = new Attempt(workspace.stateDirectory(settings.binaries()), manifest, listeners);
+            var drill =
+                    new Attempt(workspace.stateDirectory(settings.binaries()), manifest, listeners);
             try {
                 drill.run();
             } catch (OperatorException failed) {

@@ -1,12 +1,12 @@
 package dev.quorate.restore.drill;
 
-import dev.quorate.manager.host.local.ScratchAccount;
-import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.EtcdProcesses;
+import dev.quorate.manager.host.local.ScratchAccount;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
@@ -80,12 +80,12 @@ final class DrillWorkspace implements AutoCloseable {
     }
 
     /// Creates the state directory, whose members run unprivileged if this process can change user.
- StateDirectory stateDirectory(EtcdBinaries binaries) throws IOException, InterruptedException {
- var account = ScratchAccount.of(binaries, DurableFiles.directory(directory));
- if (account.isPresent()) {
-   account.get().assignTo(directory);
- }
- return StateDirectory.open(directory);
+    StateDirectory stateDirectory(EtcdBinaries binaries) throws IOException, InterruptedException {
+        var account = ScratchAccount.of(binaries, DurableFiles.directory(directory));
+        if (account.isPresent()) {
+            account.get().assignTo(directory);
+        }
+        return StateDirectory.open(directory);
     }
 
     private void clear() throws IOException, InterruptedException {

@@ -1,17 +1,16 @@
 package dev.quorate.restore.install;
 
-import dev.quorate.Text;
-import dev.quorate.manager.host.local.ScratchAccount;
-import dev.quorate.manager.release.ReleaseOrigin;
-import java.util.Optional;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.local.EtcdProcesses;
+import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
@@ -22,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
 ///
 /// @param snapshot a snapshot with etcd's checksum trailer, which the tool verifies
 /// @param unprivileged whether to run the tool with a [ScratchAccount], if possible
-public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unprivileged) implements RestoredData {
+public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unprivileged)
+        implements RestoredData {
     /// Far more than the largest database needs (measured: 44s for 4 GB).
     private static final long TOOL_MINUTES_MAX = 60;
 
@@ -39,44 +40,48 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
     private static final Duration END_DEADLINE = Duration.ofSeconds(30);
 
     /// Runs only copied binaries unprivileged.
- public EtcdutlRestore(EtcdBinaries binaries, Path snapshot) {
-   this(binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED);
- }
+    public EtcdutlRestore(EtcdBinaries binaries, Path snapshot) {
+        this(binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED);
+    }
 
- @Override
- public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+    @Override
+    public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
             throws IOException, InterruptedException {
         Files.createDirectories(near);
         delete(member, near);
         var directory = directory(member, near);
         var output = output(member, near);
-        var account = unprivileged ? ScratchAccount.of(binaries, near) : Optional.<ScratchAccount>empty();
- // Before 3.5, the tool refuses a data directory that exists, so the account gets its parent.
- var parent = directory.resolve("output");
- var data = account.isPresent() ? DurableFiles.directory(parent).resolve("data") : directory;
- var command = command(member, peers, incarnation, data);
- if (account.isPresent()) {
-   command = account.get().command(command, directory.resolve("view"), List.of(snapshot), parent);
- }
- var tool = start(command, output);
- try {
- if (!tool.waitFor(TOOL_MINUTES_MAX, TimeUnit.MINUTES)) {
- throw failed(member, "timed out after %d minutes".formatted(TOOL_MINUTES_MAX));
- }
- if (tool.exitValue() != 0) {
- throw failed(member, lastLine(output));
- }
- if (account.isPresent()) {
-   account.get().reclaim(parent);
- }
- return data;
- } finally {
- tool.destroyForcibly();
- Files.deleteIfExists(output);
- }
- }
+        var account =
+                unprivileged ? ScratchAccount.of(binaries, near) : Optional.<ScratchAccount>empty();
+        // Before 3.5, the tool refuses a data directory that exists, so the account gets its
+        // parent.
+        var parent = directory.resolve("output");
+        var data = account.isPresent() ? DurableFiles.directory(parent).resolve("data") : directory;
+        var command = command(member, peers, incarnation, data);
+        if (account.isPresent()) {
+            command =
+                    account.get()
+                            .command(command, directory.resolve("view"), List.of(snapshot), parent);
+        }
+        var tool = start(command, output);
+        try {
+            if (!tool.waitFor(TOOL_MINUTES_MAX, TimeUnit.MINUTES)) {
+                throw failed(member, "timed out after %d minutes".formatted(TOOL_MINUTES_MAX));
+            }
+            if (tool.exitValue() != 0) {
+                throw failed(member, lastLine(output));
+            }
+            if (account.isPresent()) {
+                account.get().reclaim(parent);
+            }
+            return data;
+        } finally {
+            tool.destroyForcibly();
+            Files.deleteIfExists(output);
+        }
+    }
 
- /// Also stops the tool of a killed run, which may still be writing.
+    /// Also stops the tool of a killed run, which may still be writing.
     @Override
     public void delete(String member, Path near) throws IOException, InterruptedException {
         var directory = directory(member, near);
@@ -101,7 +106,8 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
         return near.resolve("." + member + ".restoring.log");
     }
 
-    private List<String> command(String member, List<Peer> peers, String incarnation, Path directory)
+    private List<String> command(
+            String member, List<Peer> peers, String incarnation, Path directory)
             throws IOException {
         var command = new ArrayList<String>();
         command.add(binaries.verified(binaries.restoreTool()).toString());
@@ -116,10 +122,10 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
                                 .collect(Collectors.joining(",")));
         command.add("--initial-advertise-peer-urls=" + urlOf(member, peers));
         return command;
- }
+    }
 
- private static Process start(List<String> command, Path output) throws IOException {
- var tool = new ProcessBuilder(command);
+    private static Process start(List<String> command, Path output) throws IOException {
+        var tool = new ProcessBuilder(command);
         tool.environment().clear();
         // Only etcdctl before 3.4 needs this. The environment is otherwise cleared because the tool
         // also reads its flags from ETCD_* and ETCDCTL_*.
@@ -150,6 +156,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
         return text.lines()
                 .filter(line -> !line.isBlank())
                 .reduce((_, next) -> next)
-                .map(Text::printable).orElse("no output");
+                .map(Text::printable)
+                .orElse("no output");
     }
 }

@@ -1,7 +1,5 @@
 package dev.quorate.restore.rescue;
 
-import dev.quorate.manager.host.local.ScratchAccount;
-import java.util.ArrayList;
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -11,6 +9,7 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
@@ -24,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -68,20 +68,31 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
                 data.resolve("member/wal/0000000000000000-0000000000000000.wal"),
                 Stream.concat(requests, Stream.of(mark)).iterator());
         var log = directory.resolve("etcd.log");
-        var etcd = List.of(
-                                binaries.verified(EtcdBinary.ETCD).toString(),
-                                "--name=" + SELF.member(),
-                                "--data-dir=" + data.toAbsolutePath(),
-                                "--listen-peer-urls=" + SELF.peerUrl(),
-                                "--initial-advertise-peer-urls=" + SELF.peerUrl(),
-                                "--listen-client-urls=" + CLIENT_URL,
-                                "--advertise-client-urls=" + CLIENT_URL,
-                                "--quota-backend-bytes=-1",
-                                "--unsafe-no-fsync");
- var account = ScratchAccount.of(binaries, directory);
- var command = new ArrayList<>(List.of("/bin/sh", "-c", SUPERVISE, "sh"));
- command.addAll(account.isPresent() ? account.get().command(etcd, directory.resolve("view"), List.of(), data.toAbsolutePath()) : etcd);
- var builder = new ProcessBuilder(command).directory(directory.toFile())
+        var etcd =
+                List.of(
+                        binaries.verified(EtcdBinary.ETCD).toString(),
+                        "--name=" + SELF.member(),
+                        "--data-dir=" + data.toAbsolutePath(),
+                        "--listen-peer-urls=" + SELF.peerUrl(),
+                        "--initial-advertise-peer-urls=" + SELF.peerUrl(),
+                        "--listen-client-urls=" + CLIENT_URL,
+                        "--advertise-client-urls=" + CLIENT_URL,
+                        "--quota-backend-bytes=-1",
+                        "--unsafe-no-fsync");
+        var account = ScratchAccount.of(binaries, directory);
+        var command = new ArrayList<>(List.of("/bin/sh", "-c", SUPERVISE, "sh"));
+        command.addAll(
+                account.isPresent()
+                        ? account.get()
+                                .command(
+                                        etcd,
+                                        directory.resolve("view"),
+                                        List.of(),
+                                        data.toAbsolutePath())
+                        : etcd);
+        var builder =
+                new ProcessBuilder(command)
+                        .directory(directory.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile());
         builder.environment().clear();
@@ -106,9 +117,10 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
             process.waitFor();
         }
         if (account.isPresent()) {
- account.get().reclaim(data);
- }
- if (!marked(database)) { throw failed("its database is incomplete", log);
+            account.get().reclaim(data);
+        }
+        if (!marked(database)) {
+            throw failed("its database is incomplete", log);
         }
         return database;
     }

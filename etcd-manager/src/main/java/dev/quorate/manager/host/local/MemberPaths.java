@@ -37,9 +37,11 @@ record MemberPaths(Path dataDir) {
     }
 
     /// Returns the working directory of a member that runs with a [ScratchAccount].
- Path view() { return beside(".view"); }
+    Path view() {
+        return beside(".view");
+    }
 
- Path previousLog() {
+    Path previousLog() {
         return beside(".log.1");
     }
 

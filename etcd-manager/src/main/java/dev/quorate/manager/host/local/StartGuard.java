@@ -1,6 +1,5 @@
 package dev.quorate.manager.host.local;
 
-import java.util.Optional;
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -25,6 +24,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /// Starts members through `start-guard.sh`, which checks on the host whether the start is safe.
@@ -108,9 +108,10 @@ final class StartGuard {
         // setsid detaches the process from the terminal and from signals sent to the manager.
         // Values are passed as arguments and never become shell text.
         var account = ScratchAccount.assignedTo(directory.resolveSibling(""));
- var builder = new ProcessBuilder(command(paths, launch, account));
- builder.environment().clear();
- account.ifPresent(user -> builder.environment().put("SWITCH_USER", String.join(" ", user.switchUser())));
+        var builder = new ProcessBuilder(command(paths, launch, account));
+        builder.environment().clear();
+        account.ifPresent(user ->
+                builder.environment().put("SWITCH_USER", String.join(" ", user.switchUser())));
         builder.environment().putAll(environment(System.getenv()));
         return builder.directory(new File("/"))
                 .redirectInput(Redirect.from(new File("/dev/null")))
@@ -135,19 +136,31 @@ final class StartGuard {
         return environment;
     }
 
-    private List<String> command(MemberPaths paths, LaunchSpec launch, Optional<ScratchAccount> account) throws IOException {
- var command = new ArrayList<>(List.of("sh", script().toString()));
- command.addAll(GuardScript.arguments(paths.forGuard(), launch));
- if (account.isEmpty()) {
-   command.addFirst("setsid");
-   return command;
- }
- var certificates = launch.arguments().stream().filter(flag -> flag.matches("--(peer-)?key-file=.*"))
-     .map(flag -> Path.of(flag.substring(flag.indexOf('=') + 1)).resolveSibling("")).toList();
- return account.get().expose(command, launch.binary(), paths.view(), certificates, DurableFiles.directory(paths.dataDir()));
- }
+    private List<String> command(
+            MemberPaths paths, LaunchSpec launch, Optional<ScratchAccount> account)
+            throws IOException {
+        var command = new ArrayList<>(List.of("sh", script().toString()));
+        command.addAll(GuardScript.arguments(paths.forGuard(), launch));
+        if (account.isEmpty()) {
+            command.addFirst("setsid");
+            return command;
+        }
+        var certificates =
+                launch.arguments().stream()
+                        .filter(flag -> flag.matches("--(peer-)?key-file=.*"))
+                        .map(flag ->
+                                Path.of(flag.substring(flag.indexOf('=') + 1)).resolveSibling(""))
+                        .toList();
+        return account.get()
+                .expose(
+                        command,
+                        launch.binary(),
+                        paths.view(),
+                        certificates,
+                        DurableFiles.directory(paths.dataDir()));
+    }
 
- private Path script() throws IOException {
+    private Path script() throws IOException {
         var content = GuardScript.text().getBytes(StandardCharsets.UTF_8);
         var digest =
                 HexFormat.of()

@@ -17,8 +17,6 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -34,7 +32,7 @@ import java.util.Optional;
 public final class EtcdReleases {
     private static final String COPIES = "copied";
 
-private final Machine machine;
+    private final Machine machine;
     private final Platform platform;
     private final Clock clock;
     private final ReleaseCache cache;
@@ -163,36 +161,44 @@ private final Machine machine;
     }
 
     /// Copies programs from a member's host into a directory, and returns their origin.
- public interface Copier {
-   String copy(List<String> names, Path target) throws IOException, InterruptedException;
- }
+    public interface Copier {
+        String copy(List<String> names, Path target) throws IOException, InterruptedException;
+    }
 
- /// Pins binaries from a member of a cluster, without running them. They are kept apart, so that no
- /// search for a release finds them. Defective versions are accepted, because they serve no clients.
- ///
- /// @throws IOException if they cannot be copied, or are not this version for this platform
- public EtcdBinaries importCopy(String clusterUid, EtcdVersion version, Copier copier) throws IOException, InterruptedException {
-   var reasons = new ArrayList<String>();
-   return copies(clusterUid).replace(version, new CopiedRelease(copier), ReleaseProgress.SILENT, reasons)
-       .orElseThrow(() -> new IOException(String.join("; ", reasons)));
- }
+    /// Pins binaries from a member of a cluster, without running them. They are kept apart, so that
+    /// no search for a release finds them. Defective versions are accepted, because they serve no
+    /// clients.
+    ///
+    /// @throws IOException if they cannot be copied, or are not this version for this platform
+    public EtcdBinaries importCopy(String clusterUid, EtcdVersion version, Copier copier)
+            throws IOException, InterruptedException {
+        var reasons = new ArrayList<String>();
+        return copies(clusterUid)
+                .replace(version, new CopiedRelease(copier), ReleaseProgress.SILENT, reasons)
+                .orElseThrow(() -> new IOException(String.join("; ", reasons)));
+    }
 
- /// Returns the newest binaries of a minor version that were copied from a cluster.
- public Optional<EtcdBinaries> findCopy(String clusterUid, String minor) throws IOException {
-   return copies(clusterUid).all().reversed().stream().filter(copy -> copy.version().line().equals(minor)).findFirst();
- }
+    /// Returns the newest binaries of a minor version that were copied from a cluster.
+    public Optional<EtcdBinaries> findCopy(String clusterUid, String minor) throws IOException {
+        return copies(clusterUid).all().reversed().stream()
+                .filter(copy -> copy.version().line().equals(minor))
+                .findFirst();
+    }
 
- /// Like [#findCopy], if binaries were copied from exactly one cluster.
- public Optional<EtcdBinaries> findOnlyCopy(String minor) throws IOException {
-   var clusters = cache.root().resolve(COPIES).toFile().list();
-   return clusters != null && clusters.length == 1 ? findCopy(clusters[0], minor) : Optional.empty();
- }
+    /// Like [#findCopy], if binaries were copied from exactly one cluster.
+    public Optional<EtcdBinaries> findOnlyCopy(String minor) throws IOException {
+        var clusters = cache.root().resolve(COPIES).toFile().list();
+        return clusters != null && clusters.length == 1
+                ? findCopy(clusters[0], minor)
+                : Optional.empty();
+    }
 
- private ReleaseCache copies(String clusterUid) {
-   return new ReleaseCache(cache.root().resolve(COPIES).resolve(clusterUid), machine, platform, clock);
- }
+    private ReleaseCache copies(String clusterUid) {
+        return new ReleaseCache(
+                cache.root().resolve(COPIES).resolve(clusterUid), machine, platform, clock);
+    }
 
- private static boolean sameMinor(EtcdVersion one, EtcdVersion other) {
+    private static boolean sameMinor(EtcdVersion one, EtcdVersion other) {
         return one.major() == other.major() && one.minor() == other.minor();
     }
 

@@ -1,10 +1,7 @@
 package dev.quorate.manager.release.install;
 
 import com.google.common.io.Resources;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.util.Optional;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -19,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.Set;
 
 /// Downloads etcd's official release archives from GitHub or a mirror.
@@ -26,7 +27,7 @@ final class OfficialArchive implements BinarySource {
     private static final String OFFICIAL = "https://github.com/etcd-io/etcd/releases/download";
     private static final String MIRROR = "QUORATE_ETCD_MIRROR";
     private static final String PINS = "QUORATE_ETCD_SHA256SUMS";
- private static final Set<String> SCHEMES = Set.of("https", "http", "file");
+    private static final Set<String> SCHEMES = Set.of("https", "http", "file");
     private static final int SUMS_BYTES_MAX = 64 << 10;
     private static final long ARCHIVE_BYTES_MAX = 256L << 20;
 
@@ -62,8 +63,8 @@ final class OfficialArchive implements BinarySource {
         var folder = base() + "/v" + version + "/";
         progress.phase("Searching %s for etcd %s".formatted(base(), version));
         var pinned = pinned(name);
- var sums = pinned.isPresent() ? "the list of pinned digests" : folder + "SHA256SUMS";
- var expected = pinned.isPresent() ? pinned.get() : published(URI.create(sums), name);
+        var sums = pinned.isPresent() ? "the list of pinned digests" : folder + "SHA256SUMS";
+        var expected = pinned.isPresent() ? pinned.get() : published(URI.create(sums), name);
         progress.phase("Downloading " + name);
         var archive = workspace.scratch().resolve(name);
         var address = URI.create(folder + name);
@@ -85,36 +86,44 @@ final class OfficialArchive implements BinarySource {
     }
 
     /// Returns the operator's digest of an archive, or else the one that Quorate knows.
- private Optional<Sha256> pinned(String name) throws IOException {
-   var file = machine.variable(PINS);
-   var own = file.isPresent() ? Files.readString(Path.of(file.get())) : "";
-   var known = Resources.toString(Resources.getResource(OfficialArchive.class, "SHA256SUMS"), StandardCharsets.UTF_8);
-   return listed(own + "\n" + known, name, file.orElse(PINS));
- }
+    private Optional<Sha256> pinned(String name) throws IOException {
+        var file = machine.variable(PINS);
+        var own = file.isPresent() ? Files.readString(Path.of(file.get())) : "";
+        var known =
+                Resources.toString(
+                        Resources.getResource(OfficialArchive.class, "SHA256SUMS"),
+                        StandardCharsets.UTF_8);
+        return listed(own + "\n" + known, name, file.orElse(PINS));
+    }
 
- private static Sha256 published(URI sums, String name) throws IOException, InterruptedException {
-   if (sums.getScheme().equals("http")) {
-     throw new IOException("%s has no TLS, and no digest of %s is pinned; set %s to a local copy of the release's SHA256SUMS".formatted(MIRROR, name, PINS));
-   }
-   var text = new Download(sums, ReleaseProgress.SILENT).text(SUMS_BYTES_MAX);
-   return listed(text, name, sums.toString()).orElseThrow(() -> new IOException("%s does not list %s".formatted(sums, name)));
- }
+    private static Sha256 published(URI sums, String name)
+            throws IOException, InterruptedException {
+        if (sums.getScheme().equals("http")) {
+            throw new IOException(
+                    "%s has no TLS, and no digest of %s is pinned; set %s to a local copy of the release's SHA256SUMS"
+                            .formatted(MIRROR, name, PINS));
+        }
+        var text = new Download(sums, ReleaseProgress.SILENT).text(SUMS_BYTES_MAX);
+        return listed(text, name, sums.toString())
+                .orElseThrow(() -> new IOException("%s does not list %s".formatted(sums, name)));
+    }
 
- private static Optional<Sha256> listed(String text, String name, String source) throws IOException {
- for (var line : text.lines().toList()) {
- var fields = line.strip().split("\\s+\\*?", 2);
- if (fields.length == 2 && fields[1].equals(name)) {
- try {
- return Optional.of(Sha256.parse(fields[0]));
- } catch (IllegalArgumentException e) {
- throw new IOException("%s is corrupt: %s".formatted(source, e.getMessage()), e);
- }
- }
- }
- return Optional.empty();
- }
+    private static Optional<Sha256> listed(String text, String name, String source)
+            throws IOException {
+        for (var line : text.lines().toList()) {
+            var fields = line.strip().split("\\s+\\*?", 2);
+            if (fields.length == 2 && fields[1].equals(name)) {
+                try {
+                    return Optional.of(Sha256.parse(fields[0]));
+                } catch (IllegalArgumentException e) {
+                    throw new IOException("%s is corrupt: %s".formatted(source, e.getMessage()), e);
+                }
+            }
+        }
+        return Optional.empty();
+    }
 
- private String base() {
+    private String base() {
         var text = machine.variable(MIRROR).orElse(OFFICIAL).strip();
         try {
             var base = URI.create(text);

@@ -1,6 +1,5 @@
 package dev.quorate.manager.release.install;
 
-import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -12,6 +11,7 @@ import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.IoErrorText;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.release.ReleaseRecord;
 import dev.quorate.manager.release.VersionProbe;
@@ -230,7 +230,9 @@ final class ReleaseCache {
             throws InterruptedException {
         try {
             var detail = source.fetch(version, workspace, progress);
-            var problem = probe.problem(workspace.release(), version, source.origin() != ReleaseOrigin.COPIED);
+            var problem =
+                    probe.problem(
+                            workspace.release(), version, source.origin() != ReleaseOrigin.COPIED);
             if (problem.isEmpty()) {
                 return Optional.of(
                         new EtcdBinaries(

@@ -2,7 +2,6 @@ package dev.quorate.manager.state.etcd;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
 import dev.quorate.manager.etcd.grpc.PrefixClient.Guard;
 import dev.quorate.manager.state.LockManager;
@@ -13,7 +12,6 @@ import dev.quorate.manager.state.StateStore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -53,7 +51,7 @@ public final class EtcdStateStore implements StateStore {
     private final StateSession session;
     private final LeaseLocks locks;
     private final StateValues values;
- private final FileCopies copies;
+    private final FileCopies copies;
     private final NavigableMap<String, Deferred> deferred = new ConcurrentSkipListMap<>();
     private final Object flushing = new Object();
     private final Map<String, Thread> changing = new ConcurrentHashMap<>();
@@ -69,12 +67,12 @@ public final class EtcdStateStore implements StateStore {
         this.cipher = cipher;
         this.session = new StateSession(settings);
         var authenticator = new ValueAuthenticator(settings, cipher, this::id);
- this.locks = new LeaseLocks(session, authenticator, this::flush);
- this.values = new StateValues(session, locks, authenticator);
- this.copies = new FileCopies(root, cipher, () -> id, this::counter);
- }
+        this.locks = new LeaseLocks(session, authenticator, this::flush);
+        this.values = new StateValues(session, locks, authenticator);
+        this.copies = new FileCopies(root, cipher, () -> id, this::counter);
+    }
 
- /// Connects and checks the settings. It writes nothing.
+    /// Connects and checks the settings. It writes nothing.
     ///
     /// @param root the directory for the copies of [#files]
     /// @throws OperatorException if etcd is unavailable, or a credential or the identity is wrong
@@ -83,7 +81,8 @@ public final class EtcdStateStore implements StateStore {
         var store = new EtcdStateStore(settings, cipher, root);
         try {
             store.checkIdentity();
-        } catch (RuntimeException failed) { store.close();
+        } catch (RuntimeException failed) {
+            store.close();
             throw failed;
         }
         store.session.start(() -> {
@@ -97,29 +96,38 @@ public final class EtcdStateStore implements StateStore {
         var check = session.readLatest(CHECK);
         if (check.isPresent()) {
             var value = check.get().value();
- var encrypted = Arrays.copyOfRange(value, Math.min(value.length, ValueAuthenticator.HEADER_BYTES), value.length);
- var authenticator = new ValueAuthenticator(settings, cipher, () -> "");
- try {
-   var _ = cipher.decrypt(encrypted);
- } catch (IOException _) {
-   throw authenticator.refused(CHECK, "it is corrupt");
- }
- id = FileCopies.tag(authenticator.verify(CHECK, ValueAuthenticator.UNCOUNTED, value));
- }
- }
+            var encrypted =
+                    Arrays.copyOfRange(
+                            value,
+                            Math.min(value.length, ValueAuthenticator.HEADER_BYTES),
+                            value.length);
+            var authenticator = new ValueAuthenticator(settings, cipher, () -> "");
+            try {
+                var _ = cipher.decrypt(encrypted);
+            } catch (IOException _) {
+                throw authenticator.refused(CHECK, "it is corrupt");
+            }
+            id = FileCopies.tag(authenticator.verify(CHECK, ValueAuthenticator.UNCOUNTED, value));
+        }
+    }
 
- /// Another process may have made the first write since this one opened the store.
- private String id() {
-   if (id.isEmpty()) {
-     checkIdentity();
-   }
-   return id;
- }
+    /// Another process may have made the first write since this one opened the store.
+    private String id() {
+        if (id.isEmpty()) {
+            checkIdentity();
+        }
+        return id;
+    }
 
- /// Binds a new store to this process's identity, unless another process is faster.
+    /// Binds a new store to this process's identity, unless another process is faster.
     private void initialize() throws IOException {
         if (id.isEmpty()) {
-            var check = new ValueAuthenticator(settings, cipher, () -> "").sign(CHECK, ValueAuthenticator.UNCOUNTED, cipher.encrypt(CHECK.getBytes(StandardCharsets.UTF_8)));
+            var check =
+                    new ValueAuthenticator(settings, cipher, () -> "")
+                            .sign(
+                                    CHECK,
+                                    ValueAuthenticator.UNCOUNTED,
+                                    cipher.encrypt(CHECK.getBytes(StandardCharsets.UTF_8)));
             var _ =
                     session.commit(
                             List.of(new Guard.CreatedAt(CHECK, 0)),
@@ -166,18 +174,18 @@ public final class EtcdStateStore implements StateStore {
     @Override
     public Optional<byte[]> read(String key) {
         var unsent = deferred.get(key);
-        return unsent != null
-                ? Optional.of(unsent.value().clone())
-                : values.read(key, false);
+        return unsent != null ? Optional.of(unsent.value().clone()) : values.read(key, false);
     }
 
     @Override
     public StateStamp stamp(String key) {
         var unsent = deferred.get(key);
-        return unsent != null ? new StateStamp(unsent.value().length, unsent.version()) : values.stamp(key);
- }
+        return unsent != null
+                ? new StateStamp(unsent.value().length, unsent.version())
+                : values.stamp(key);
+    }
 
- @Override
+    @Override
     public boolean exists(String key) {
         return stamp(key).bytes() >= 0 || !list(key).isEmpty();
     }
@@ -187,7 +195,7 @@ public final class EtcdStateStore implements StateStore {
         var names = WatchedCopy.names(deferred, below(directory));
         names.addAll(session.names(DATA + below(directory)));
         // Names are not authenticated, and some become paths on this machine.
- return names.stream().filter(name -> name.matches("(?!\\.*$)[!-~&&[^#]]+")).toList();
+        return names.stream().filter(name -> name.matches("(?!\\.*$)[!-~&&[^#]]+")).toList();
     }
 
     @Override
@@ -214,7 +222,9 @@ public final class EtcdStateStore implements StateStore {
                     new ArrayList<>(
                             index == 0
                                     ? replace(key, part)
-                                    : List.of(new Change.Put(StateValues.chunk(key, index), part, 0)));
+                                    : List.of(
+                                            new Change.Put(
+                                                    StateValues.chunk(key, index), part, 0)));
             if (to == value.length) {
                 changes.addAll(finish);
             }
@@ -224,7 +234,8 @@ public final class EtcdStateStore implements StateStore {
 
     private static List<Change> replace(String key, byte[] value) {
         return List.of(
-                new Change.Put(DATA + key, value, 0), new Change.Delete(StateValues.chunk(key, 1), StateValues.end(key)));
+                new Change.Put(DATA + key, value, 0),
+                new Change.Delete(StateValues.chunk(key, 1), StateValues.end(key)));
     }
 
     /// Sends deferred writes first if they affect a key, so that they cannot overwrite it later.
@@ -278,12 +289,12 @@ public final class EtcdStateStore implements StateStore {
         flush(key);
         var fences = locks.fences(key);
         var latest = false;
- while (!values.tryAppend(key, line, fences, latest)) {
-   latest = true;
- }
- }
+        while (!values.tryAppend(key, line, fences, latest)) {
+            latest = true;
+        }
+    }
 
- @Override
+    @Override
     public void delete(String key) {
         flush(key);
         var changes = new ArrayList<>(removal(key));
@@ -321,7 +332,8 @@ public final class EtcdStateStore implements StateStore {
                         List.of(
                                 new Change.Put(
                                         DATA + below(to) + key.substring(source.length()),
-                                        values.content(key, entry), 0))));
+                                        values.content(key, entry),
+                                        0))));
         values.commit(fences, removal(from));
     }
 
@@ -332,7 +344,7 @@ public final class EtcdStateStore implements StateStore {
                 initialize();
                 try (var _ = copies.lock(key)) {
                     // Another process may have made a copy that is newer than this one's cache.
- copies.update(key, values.read(key, problem().isEmpty()));
+                    copies.update(key, values.read(key, problem().isEmpty()));
                 }
             }
             return copies.path(key);
@@ -342,10 +354,12 @@ public final class EtcdStateStore implements StateStore {
     }
 
     private long counter(String key) {
- return (problem().isPresent() ? session.read(DATA + key) : session.readLatest(DATA + key)).map(ValueAuthenticator::counter).orElse(0L);
- }
+        return (problem().isPresent() ? session.read(DATA + key) : session.readLatest(DATA + key))
+                .map(ValueAuthenticator::counter)
+                .orElse(0L);
+    }
 
- private boolean isChanging(String key) {
+    private boolean isChanging(String key) {
         return Thread.currentThread().equals(changing.get(key));
     }
 

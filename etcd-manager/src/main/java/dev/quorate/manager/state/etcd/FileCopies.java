@@ -1,8 +1,6 @@
 package dev.quorate.manager.state.etcd;
 
 import dev.quorate.Text;
-import java.util.regex.Pattern;
-import java.util.HashSet;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.FileLock;
 import dev.quorate.manager.json.JsonFormat;
@@ -23,12 +21,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
 
 /// The copies on this machine of the files that etcd holds as encrypted archives.
 ///
@@ -42,7 +42,7 @@ final class FileCopies {
 
     private static final Pattern NAME = Pattern.compile("(?!\\.\\.?$)[^/\\x00]+");
 
- private final Path root;
+    private final Path root;
     private final StateCipher cipher;
     private final Supplier<String> storeId;
     private final ToLongFunction<String> revisions;
@@ -55,8 +55,10 @@ final class FileCopies {
     /// @param path relative to the archived path
     /// @param content in Base64
     record Item(String path, String mode, Optional<String> content, Optional<String> target) {
- boolean directory() { return content.isEmpty() && target.isEmpty(); }
- }
+        boolean directory() {
+            return content.isEmpty() && target.isEmpty();
+        }
+    }
 
     /// Stores an archive, or deletes it if it is empty.
     interface Upload {
@@ -197,34 +199,47 @@ final class FileCopies {
     }
 
     private List<Item> items(String key, Optional<byte[]> archive) throws IOException {
- return archive.isEmpty() ? List.of() : contained(key, JsonFormat.mapper().readValue(cipher.decrypt(archive.get()), Archive.class).items());
- }
+        return archive.isEmpty()
+                ? List.of()
+                : contained(
+                        key,
+                        JsonFormat.mapper()
+                                .readValue(cipher.decrypt(archive.get()), Archive.class)
+                                .items());
+    }
 
- /// Checks that each entry is in a directory of the archive, and that each link names a sibling.
- /// Unpacking then never passes through a link, and no chain of links leaves the tree.
- private static List<Item> contained(String key, List<Item> items) throws IOException {
-   var directories = new HashSet<String>();
-   var paths = new HashSet<String>();
-   for (var item : items) {
-     var path = item.path();
-     var safe = path.isEmpty() ? item.target().isEmpty()
-         : directories.contains(parent(path)) && NAME.matcher(path.substring(path.lastIndexOf('/') + 1)).matches() && !path.startsWith("/")
-           && item.target().stream().allMatch(NAME.asMatchPredicate());
-     if (!safe || !paths.add(path)) {
-       throw new IOException("cannot share %s: a link or a path leads out of its directory".formatted(Text.printable(key + "/" + path)));
-     }
-     if (item.directory()) {
-       directories.add(path);
-     }
-   }
-   return items;
- }
+    /// Checks that each entry is in a directory of the archive, and that each link names a sibling.
+    /// Unpacking then never passes through a link, and no chain of links leaves the tree.
+    private static List<Item> contained(String key, List<Item> items) throws IOException {
+        var directories = new HashSet<String>();
+        var paths = new HashSet<String>();
+        for (var item : items) {
+            var path = item.path();
+            var safe =
+                    path.isEmpty()
+                            ? item.target().isEmpty()
+                            : directories.contains(parent(path))
+                                    && NAME.matcher(path.substring(path.lastIndexOf('/') + 1))
+                                            .matches()
+                                    && !path.startsWith("/")
+                                    && item.target().stream().allMatch(NAME.asMatchPredicate());
+            if (!safe || !paths.add(path)) {
+                throw new IOException(
+                        "cannot share %s: a link or a path leads out of its directory"
+                                .formatted(Text.printable(key + "/" + path)));
+            }
+            if (item.directory()) {
+                directories.add(path);
+            }
+        }
+        return items;
+    }
 
- private static String parent(String path) {
-   return path.substring(0, Math.max(0, path.lastIndexOf('/')));
- }
+    private static String parent(String path) {
+        return path.substring(0, Math.max(0, path.lastIndexOf('/')));
+    }
 
- private static List<Item> pack(Path top) throws IOException {
+    private static List<Item> pack(Path top) throws IOException {
         if (!Files.exists(top, LinkOption.NOFOLLOW_LINKS)) {
             return List.of();
         }
@@ -261,20 +276,21 @@ final class FileCopies {
                         .sorted(Comparator.comparing(one -> one.target().isPresent()))
                         .toList()) {
             if (!present.contains(item)) {
- place(top.resolve(item.path()), item);
- }
- }
- var wanted = items.stream().map(Item::path).toList();
- var directories = items.stream().filter(Item::directory).map(Item::path).toList();
- for (var item : present) {
-   // Any other parent is deleted as a whole, or has become a file or a link.
-   if (!wanted.contains(item.path()) && (item.path().isEmpty() || directories.contains(parent(item.path())))) {
-     DurableFiles.deleteTree(top.resolve(item.path()));
-   }
- }
- }
+                place(top.resolve(item.path()), item);
+            }
+        }
+        var wanted = items.stream().map(Item::path).toList();
+        var directories = items.stream().filter(Item::directory).map(Item::path).toList();
+        for (var item : present) {
+            // Any other parent is deleted as a whole, or has become a file or a link.
+            if (!wanted.contains(item.path())
+                    && (item.path().isEmpty() || directories.contains(parent(item.path())))) {
+                DurableFiles.deleteTree(top.resolve(item.path()));
+            }
+        }
+    }
 
- private static void place(Path path, Item item) throws IOException {
+    private static void place(Path path, Item item) throws IOException {
         var directory = item.directory();
         if (directory != Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
             DurableFiles.deleteTree(path);

@@ -45,14 +45,14 @@ final class LeaseLocks {
 
     private final StateSession session;
     private final ValueAuthenticator authenticator;
- private final Runnable beforeRelease;
+    private final Runnable beforeRelease;
     private final Set<Held> held = ConcurrentHashMap.newKeySet();
 
     /// Keys that may exist although nothing uses them, with the remaining rounds.
     private final Map<Guard.Holds, Integer> abandoned = new ConcurrentHashMap<>();
 
     LeaseLocks(StateSession session, ValueAuthenticator authenticator, Runnable beforeRelease) {
- this.authenticator = authenticator;
+        this.authenticator = authenticator;
         this.session = session;
         this.beforeRelease = beforeRelease;
     }
@@ -178,23 +178,23 @@ final class LeaseLocks {
     }
 
     /// A lock or an epoch can be replayed, which only delays others: hosts enforce the epochs.
- private byte[] content(String key, Entry entry) {
-   return authenticator.verify(key, ValueAuthenticator.UNCOUNTED, entry.value());
- }
+    private byte[] content(String key, Entry entry) {
+        return authenticator.verify(key, ValueAuthenticator.UNCOUNTED, entry.value());
+    }
 
- private Holder holder(String key, Entry entry) {
-   return JsonFormat.mapper().readValue(content(key, entry), Holder.class);
- }
+    private Holder holder(String key, Entry entry) {
+        return JsonFormat.mapper().readValue(content(key, entry), Holder.class);
+    }
 
- private byte[] signed(String key, Object value) {
-   return authenticator.sign(key, ValueAuthenticator.UNCOUNTED, JsonRecord.json(value));
- }
+    private byte[] signed(String key, Object value) {
+        return authenticator.sign(key, ValueAuthenticator.UNCOUNTED, JsonRecord.json(value));
+    }
 
- private Change epoch(String key, long epoch) {
-   return new Change.Put(epochKey(key), signed(epochKey(key), epoch), 0);
- }
+    private Change epoch(String key, long epoch) {
+        return new Change.Put(epochKey(key), signed(epochKey(key), epoch), 0);
+    }
 
- private static String epochKey(String lock) {
+    private static String epochKey(String lock) {
         return EPOCHS + lock.substring(LOCKS.length());
     }
 
@@ -228,7 +228,9 @@ final class LeaseLocks {
                 long epoch =
                         last.isPresent()
                                 ? Long.parseLong(
-                                        new String(content(epochKey(key), last.get()), StandardCharsets.UTF_8))
+                                        new String(
+                                                content(epochKey(key), last.get()),
+                                                StandardCharsets.UTF_8))
                                 : role == Role.OPERATION ? past.highestEpoch() : 0;
                 var mine = Holder.self(what, user, yields, epoch + 1);
                 var unchanged =
@@ -282,11 +284,11 @@ final class LeaseLocks {
         @Override
         public Optional<Holder> holder(Role role) {
             return read(key(role));
- }
+        }
 
- private Optional<Holder> read(String key) {
- return session.read(key).map(entry -> LeaseLocks.this.holder(key, entry));
- }
+        private Optional<Holder> read(String key) {
+            return session.read(key).map(entry -> LeaseLocks.this.holder(key, entry));
+        }
     }
 
     /// A lock that was handed out. The revision at which its key was created identifies it.
