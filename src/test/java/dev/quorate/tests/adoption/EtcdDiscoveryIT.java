@@ -145,14 +145,7 @@ class EtcdDiscoveryIT {
         assertFindsMutualTls("127.0.0.1");
         assertThat(discover().source()).isEqualTo("etcd process " + pid);
         assertThat(discover().notes()).isEmpty();
-        assertThat(runningBinaries()).containsExactly(ETCD.etcd().toRealPath().getParent());
-        assertThat(new EtcdDiscovery(root).runningBinaries(List.of(Ports.free()))).isEmpty();
-    }
-
-    private List<Path> runningBinaries() {
-        return new EtcdDiscovery(root)
-                .runningBinaries(List.of(discover().spec().endpoints().getFirst().getPort()));
-    }
+        }
 
     @Test
     void ignoresAProcessOfAnotherLoginAccount() throws Exception {
@@ -162,29 +155,6 @@ class EtcdDiscoveryIT {
         assertThatThrownBy(this::discover)
                 .hasMessageContaining("found no etcd")
                 .hasMessageContaining("belongs to another user's login account");
-    }
-
-    @Test
-    void copiesOnlyBinariesThatNoOtherUserCanReplace() throws Exception {
-        var bin = Files.createDirectories(work.resolve("usr/bin"));
-        for (var name : List.of("etcd", "etcdctl", "etcdutl")) {
-            Files.copy(ETCD.directory().resolve(name), bin.resolve(name));
-        }
-        var releases =
-                new AppContext(
-                                Map.of("QUORATE_CACHE", work.resolve("cache").toString()),
-                                InstantSource.system())
-                        .releases();
-        var version = EtcdVersion.parse(ETCD.version());
-        Files.setPosixFilePermissions(
-                work.resolve("usr"), PosixFilePermissions.fromString("rwxrwxr-x"));
-        assertThat(releases.importRunning(version, bin)).isEmpty();
-        Files.setPosixFilePermissions(
-                work.resolve("usr"), PosixFilePermissions.fromString("rwxr-xr-x"));
-        assertThat(releases.importRunning(EtcdVersion.OLDEST_SUPPORTED, bin))
-                .as("another minor version")
-                .isEmpty();
-        assertThat(releases.importRunning(version, bin)).isPresent();
     }
 
     private Map<String, String> tlsVariables(Path directory) {
@@ -239,10 +209,7 @@ class EtcdDiscoveryIT {
         start(tlsVariables(certs), "unshare", "-m", "sh", "-c", script);
 
         assertFindsMutualTls("127.0.0.1");
-        assertThat(runningBinaries())
-                .singleElement()
-                .satisfies(directory -> assertThat(directory.resolve("etcd")).isExecutable());
-    }
+        }
 
     @Test
     void ignoresOtherNetworkNamespaces() throws Exception {

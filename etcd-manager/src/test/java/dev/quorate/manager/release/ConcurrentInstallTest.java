@@ -45,14 +45,8 @@ class ConcurrentInstallTest {
         var sums = TestMachine.digest(archive) + "  etcd-v3.6.16-linux-amd64.tar.gz\n";
         mirror = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         mirror.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-        mirror.createContext(
-                "/v3.6.16/SHA256SUMS",
-                exchange -> {
-                    exchange.sendResponseHeaders(200, sums.length());
-                    exchange.getResponseBody().write(sums.getBytes(StandardCharsets.US_ASCII));
-                    exchange.close();
-                });
-        mirror.createContext(
+        bench.with("QUORATE_ETCD_SHA256SUMS", Files.writeString(directory.resolve("SHA256SUMS"), sums));
+mirror.createContext(
                 "/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz",
                 exchange -> {
                     downloads.incrementAndGet();

@@ -2,6 +2,8 @@
 # a function and its arguments. The paths must agree with ServerLayout.java.
 set -eu
 umask 077
+# etcd's user may have no access to the home directory of the login.
+cd /
 cluster=$1 cluster_uid=$2 epoch=$3 data=$4
 shift 4
 user=quorate-etcd
