@@ -200,15 +200,15 @@ void takesNoBackupWithAReplayedSpec() throws Exception {
     a.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
     var key = "/replay/data/clusters/prod/cluster.yaml";
     var unencrypted = state.get(key);
-    a.succeed("cluster", "adopt", "prod", endpoints(), "--recipient", shell("age-keygen -y " + state.identity()), "--yes");
+    a.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--recipient", shell("age-keygen -y " + state.identity()), "--yes");
     var stored = shell("find backups -type f | sort");
 
     state.put(key, unencrypted);
 
     for (var machine : List.of(a, machine("b", state.variables("replay")))) {
         var refused = machine.run("backup", "now", "-c", "prod");
-        System.out.println(refused.err());
-        assertThat(refused.expect(12).err()).contains(key, "an earlier value was written again");
+        
+        assertThat(refused.expect(13).err()).contains(key, "an earlier value was written again");
     }
     assertThat(shell("find backups -type f | sort")).isEqualTo(stored);
 }

@@ -51,7 +51,7 @@ class StateClusterIT {
             for (var key : List.of("data/clusters/attacked/cluster.yaml", "data/clusters/attacked/record.json", "locks/clusters/attacked/records/leader")) {
                 quorate.succeed("etcdctl", "-c", "state", "put", "/quorate/" + key, "forged");
             }
-            shared.run("backup", "now", "-c", "attacked").expect(12);
+            shared.run("backup", "now", "-c", "attacked").expect(13);
             var daemon = shared.start("daemon", "run", "--listen", "off");
             await().atMost(Duration.ofMinutes(2)).until(() -> shared.run("backup", "archive", "status", "-c", "other").exitCode() == 0);
             assertThat(daemon.awaitCondition(() -> daemon.errors().contains("cannot authenticate /quorate/"))).as(daemon.errors()).isTrue();

@@ -74,7 +74,6 @@ record ValueAuthenticator(
                 "cannot authenticate %s in the state cluster: %s"
                         .formatted(Text.printable(name), cause),
                 "The value was not used.",
-                "revoke the writer's access to the state cluster, then see \"A value is not authentic\" in the high availability guide\netcdctl del %s  # only for a lock, a log or a status record"
-                        .formatted(name.matches("[\\w/.#-]+") ? name : "KEY"));
+                "revoke the writer's access to the state cluster, then see \"A value is not authentic\" in the high availability guide");
     }
 }
