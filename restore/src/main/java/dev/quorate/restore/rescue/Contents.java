@@ -137,6 +137,9 @@ record Contents(
         if (compacted > 0) {
             meta.put("scheduledCompactRev", KeyRecord.name(compacted, 0));
             meta.put("finishedCompactRev", KeyRecord.name(compacted, 0));
+        } else if (source != null && source.finished() > 0) {
+            // Damage may have made the scheduled compaction older than the finished one.
+            meta.put("scheduledCompactRev", KeyRecord.name(source.compacted(), 0));
         }
         if (version.compareTo("3.6") >= 0) {
             meta.putIfAbsent("storageVersion", (version + ".0").getBytes(ISO_8859_1));

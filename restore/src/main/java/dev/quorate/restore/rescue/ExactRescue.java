@@ -3,6 +3,7 @@ package dev.quorate.restore.rescue;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.restore.rescue.RescueResult.Doubtful;
 import dev.quorate.restore.rescue.RescueResult.Lost;
 import dev.quorate.restore.rescue.RescueResult.NameList;
@@ -113,6 +114,8 @@ record ExactRescue(Rescue rescue) {
                             new Lost(List.of(), none),
                             new Doubtful(rescue.options.includeDoubtful(), none),
                             List.of()));
+        } catch (SnapshotException _) {
+            return Optional.empty();
         }
     }
 }

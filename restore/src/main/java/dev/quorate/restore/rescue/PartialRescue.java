@@ -2,9 +2,6 @@ package dev.quorate.restore.rescue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.restore.rescue.Anchors.Anchor;
 import dev.quorate.restore.rescue.RescueResult.Doubtful;
@@ -104,12 +101,7 @@ record PartialRescue(Rescue rescue) {
                 };
         var verified = replay.writeKeys(filter);
         if (verified instanceof SnapshotVerdict.Corrupt(var findings)) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.NOTHING_RESCUED,
-                    "the rescued data is not a valid database: " + findings.getFirst().detail(),
-                    "Nothing was changed.",
-                    "run the same command with the data directories of other members");
+            throw Rescue.invalid(findings.getFirst());
         }
         var notes = new ArrayList<String>();
         if (!anchored) {

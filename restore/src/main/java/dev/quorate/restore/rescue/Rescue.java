@@ -7,7 +7,9 @@ import dev.quorate.Text;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.bolt.BucketName;
+import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.restore.rescue.RescueResult.Doubtful;
 import dev.quorate.restore.rescue.RescueResult.Lost;
@@ -84,9 +86,20 @@ public final class Rescue {
             var rescue = new Rescue(directories, options, file, arena);
             var whole = new ExactRescue(rescue).run();
             return whole.isPresent() ? whole.get() : new PartialRescue(rescue).run();
+        } catch (SnapshotException damaged) {
+            throw invalid(damaged.finding());
         } catch (InternalError fault) {
             throw unreadable(fault);
         }
+    }
+
+    static OperatorException invalid(Corruption finding) {
+        return new OperatorException(
+                Failure.MISMATCH,
+                ErrorCode.NOTHING_RESCUED,
+                "the rescued data is not a valid database: " + finding.detail(),
+                "Nothing was changed.",
+                "run the same command with the data directories of other members");
     }
 
     /// Explains a fault in a mapped file, and rethrows any other error.
