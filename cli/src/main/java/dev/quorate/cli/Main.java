@@ -5,6 +5,7 @@ import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.DaemonLog;
 
 import picocli.CommandLine;
@@ -49,7 +50,13 @@ public final class Main {
     /// Wraps an `Error`, because picocli passes only exceptions to the error handler.
     private static int execute(ParseResult parsed) {
         try {
-            return new RunLast().execute(parsed);
+            int code = new RunLast().execute(parsed);
+            return code == ExitCode.DONE
+                            && parsed.asCommandLineList().getLast().getCommand()
+                                    instanceof BaseCommand command
+                            && command.unverified()
+                    ? ExitCode.WARNINGS
+                    : code;
         } catch (Error e) {
             throw new ExecutionException(
                     parsed.asCommandLineList().getLast(),

@@ -185,7 +185,7 @@ final class ClusterSupervisor implements AutoCloseable {
                     elsewhere = elsewhere || automation.hasDaemon(name);
                 }
                 problems.remove(name);
-            } catch (OperatorException | IOException unreadable) {
+            } catch (IOException | RuntimeException unreadable) {
                 logUnreadable(name, unreadable.toString());
             }
         }

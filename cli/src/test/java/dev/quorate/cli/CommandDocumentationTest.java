@@ -56,6 +56,16 @@ class CommandDocumentationTest {
 
     @ParameterizedTest
     @MethodSource("pages")
+    void takesTrustIfItReadsAStore(HelpPage page) {
+        var command = page.command();
+        if (command.findOption("--store") != null
+                && !command.name().matches("create|runbook|doctor|demo")) {
+            assertThat(command.findOption("--trust")).isNotNull();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("pages")
     void hasADescription(HelpPage page) {
         assertThat(page.description()).isNotEmpty();
     }

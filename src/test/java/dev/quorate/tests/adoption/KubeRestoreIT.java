@@ -181,6 +181,35 @@ class KubeRestoreIT {
 
     @Test
     @Tag("full")
+    void nameWithALineBreakStaysOneArgumentOnTheTimeline() throws Exception {
+        var name = "x\nquorate version; touch X #";
+        plane.kubectl("create", "namespace", "tenant");
+        plane.kubectl("create", "role", name, "-n", "tenant", "--verb=get", "--resource=pods");
+        var start = Instant.now();
+        delete("role", name, "-n", "tenant");
+        var activity =
+                new ActivityService(
+                        new AppContext(quorate.environment(), InstantSource.system()),
+                        AgeIdentities.NONE);
+
+        var plan =
+                await(
+                        "the plan",
+                        () -> activity.planBeforeDeletions("prod", start, Instant.now()),
+                        found -> found.commands().toString().contains("tenant"));
+
+        var commands = plan.commands().stream().map(each -> each.command()).toList();
+        assertThat(commands).allSatisfy(command -> assertThat(command).hasLineCount(1));
+        var command =
+                commands.stream().filter(each -> each.contains("tenant")).findFirst().orElseThrow();
+        assertThat(command)
+                .contains("'roles/x\\x0aquorate\\x20version\\x3b\\x20touch\\x20X\\x20\\x23'");
+        run(command.replace("'", "")).expect(0);
+        assertThat(get("tenant", "roles").at("/items/0/metadata/name").asString()).isEqualTo(name);
+    }
+
+    @Test
+    @Tag("full")
     void bindsClaimsToSurvivingVolumesAndSkipsFinishedPods() throws Exception {
         var volume =
                 "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {capacity:"

@@ -620,7 +620,7 @@ class SharedDaemonsIT {
     /// Reads the backup store without any state.
     private JsonNode withoutState(String group, String command) {
         return new InProcessCli(directory.resolve("no-state"))
-                .succeed(
+                .run(
                         group,
                         command,
                         "-c",
@@ -629,6 +629,7 @@ class SharedDaemonsIT {
                         "file://" + directory.resolve("store"),
                         "-o",
                         "json")
+                .expect(3)
                 .json();
     }
 

@@ -145,7 +145,7 @@ class RecoveryProtectionIT {
                 run(other, restore + " --as dev")
                         .expect(12)
                         .err()
-                        .replaceFirst("(?s).*(--trust \\S+).*", " $1");
+                        .replaceFirst("(?s).*names the key (\\S+).*", " --trust $1");
         run(other, restore + trust + " --as dev").expectRefusal(6, "could not take backups");
         run(other, restore + trust + " --as elsewhere").expect(0);
         assertThat(SpecDiff.between(original, spec(other, "elsewhere")))

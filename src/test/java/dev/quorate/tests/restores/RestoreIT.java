@@ -92,9 +92,8 @@ class RestoreIT {
                         "x",
                         "--local",
                         "1");
-        refusal.expectRefusal(12, "signed");
-        var remedy = refusal.err().lines().filter(line -> line.startsWith("next:")).findFirst();
-        return remedy.orElseThrow().replaceFirst(".*--trust ", "").strip();
+        refusal.expectRefusal(12, "--trust FINGERPRINT");
+        return refusal.err().replaceFirst("(?s).*names the key (\\S+) \\(unverified.*", "$1");
     }
 
     @Test

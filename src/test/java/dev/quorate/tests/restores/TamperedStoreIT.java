@@ -441,8 +441,65 @@ class TamperedStoreIT {
         var there = "file://" + store.getParent();
 
         restore(elsewhere, "--latest", "--store", there)
-                .expectRefusal(12, "signed by the untrusted key");
+                .expectRefusal(12, "no signing key is trusted");
         assertThat(expectRestored(elsewhere, "--latest", "--store", there, "--trust", fingerprint))
                 .isEqualTo(last);
+    }
+
+    @Test
+    void newManagerDoesNotTrustAResignedRepository() throws Exception {
+        var ours =
+                JSON.readTree(store.resolve("cluster.json")).at("/signer/fingerprint").asString();
+        var theirs =
+                JSON.readTree(foreignStore.resolve("cluster.json"))
+                        .at("/signer/fingerprint")
+                        .asString();
+        DurableFiles.deleteTree(store);
+        copy(foreignStore, store);
+        var elsewhere = new InProcessCli(root.resolve("elsewhere"));
+        var there = " -c dev --store file://" + store.getParent();
+        var file = root.resolve("resigned.db");
+        var id =
+                elsewhere
+                        .run(("backup list -o json" + there).split(" "))
+                        .json()
+                        .at("/items/0/id")
+                        .asString();
+
+        for (var report :
+                List.of(
+                        "backup list",
+                        "backup show " + id,
+                        "backup verify",
+                        "backup verify --all",
+                        "backup window",
+                        "backup log --key planted",
+                        "backup find --deleted planted",
+                        "kube deleted",
+                        "dr status")) {
+            var run = elsewhere.run((report + " -o json" + there).split(" ")).expect(3);
+            assertThat(run.json().path("trust").asString()).as(report).isEqualTo("unverified");
+            assertThat(run.err()).contains(theirs + " (unverified", "--trust FINGERPRINT");
+            assertThat(run.toString()).doesNotContain("--trust " + theirs);
+            elsewhere.run((report + there + " --trust " + ours).split(" ")).expect(12);
+        }
+        var export = "backup export %s --to-file %s".formatted(id, file);
+        for (var command :
+                List.of(
+                        export,
+                        "restore run --latest --yes --to-file " + file,
+                        "restore plan --latest",
+                        "restore keys --latest --key planted",
+                        "kube list")) {
+            var run =
+                    elsewhere
+                            .run((command + there).split(" "))
+                            .expectRefusal(12, theirs + " (unverified", "--trust FINGERPRINT");
+            assertThat(run.toString()).doesNotContain("--trust " + theirs);
+            elsewhere.run((command + there + " --trust " + ours).split(" ")).expect(12);
+        }
+        assertThat(file).doesNotExist();
+        bench.manager.run((export + " -c dev").split(" ")).expect(12);
+        elsewhere.succeed((export + there + " --trust " + theirs).split(" "));
     }
 }

@@ -236,14 +236,15 @@ class BackupIT {
 
         var listed =
                 quorate(otherState, with(store, "backup", "list", "-c", "dev", "-o", "json"))
-                        .expect(0);
-        quorate(otherState, with(store, "backup", "verify", "-c", "dev")).expect(0);
+                        .expect(3);
+        var key = taken.path("signerFingerprint").asString();
+        quorate(otherState, with(store, "backup", "verify", "-c", "dev", "--trust", key)).expect(0);
         quorate(otherState, with(store, "backup", "list", "-c", "missing")).expect(5);
         quorate(otherState, with(store, "backup", "list", "-c", "../dev")).expect(2);
         quorate(otherState, with(store, "backup", "now", "-c", "dev")).expect(5);
 
         assertThat(listed.json().path("items").get(0).path("id")).isEqualTo(taken.path("id"));
-        assertThat(listed.err()).contains("Signing key according to the store: SHA256:");
+        assertThat(listed.err()).contains(key + " (unverified");
     }
 
     @Test

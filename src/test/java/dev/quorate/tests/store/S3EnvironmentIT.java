@@ -283,12 +283,17 @@ class S3EnvironmentIT {
                 "");
         var empty = KEYS + "QUORATE_HOME=" + directory.resolve("empty");
 
-        var listed = run(empty, "backup list" + store).expect(0);
+        var listed = run(empty, "backup list" + store).expect(3);
 
         assertThat(listed.out()).matches("CLUSTER +BACKUPS +NEWEST\ndev +1 +20.*\n");
         assertThat(
-                        run(empty, listed.err().replaceFirst("(?s).*next: +quorate ", "").strip())
-                                .expect(0)
+                        run(
+                                        empty,
+                                        listed.err()
+                                                .replaceFirst("(?s).*next: +quorate ", "")
+                                                .strip()
+                                                .replace(" --trust FINGERPRINT", ""))
+                                .expect(3)
                                 .out())
                 .contains("REVISION");
     }

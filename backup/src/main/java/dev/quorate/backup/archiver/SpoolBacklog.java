@@ -36,7 +36,7 @@ public final class SpoolBacklog {
             throws IOException, InterruptedException {
         var signer = cluster.pki().signer();
         var trusted = signer.verifyingKey();
-        var backups = BackupRepository.open(store, cluster.name());
+        var backups = BackupRepository.open(store, cluster.name()).trusting(trusted);
         backups.requireOwner(cluster.record().uid(), trusted);
         var log = ChangeLog.open(store, cluster.name(), trusted);
         var spool = new Spool(cluster.state(), address.identity());

@@ -17,10 +17,10 @@ import java.util.stream.Collectors;
 
 /// Lists all backups of a cluster. It is built from the store alone and needs no local state.
 ///
-/// @param backups sorted by time, including unsigned backups and those signed by other keys
-/// @param orphans data objects without a manifest, from backups that are in progress or were
-///   interrupted
-/// @param unreadable invalid objects, each with the reason
+/// @param backups sorted by time; of those that the trusted key did not sign, only the newest few
+/// @param orphans up to 1,000 data objects without a manifest, from backups that are in progress or
+///   were interrupted
+/// @param unreadable invalid and omitted objects; see [UnusableObjects]
 public record Catalog(
         String cluster, List<Backup> backups, List<Orphan> orphans, List<Unreadable> unreadable) {
     private static final int CANDIDATES_MAX = 5;
@@ -37,7 +37,11 @@ public record Catalog(
     /// @param modified the modification time that the store reports
     public record Orphan(ObjectKey data, long bytes, Instant modified) {}
 
-    public record Unreadable(ObjectKey object, String reason) {}
+    public record Unreadable(ObjectKey object, String reason) {
+        public Unreadable {
+            reason = UnusableObjects.shortened(reason);
+        }
+    }
 
     /// Returns the revisions of all snapshots of a lineage, usable or not.
     public Set<Long> revisions(LineageId lineage) {

@@ -1,8 +1,10 @@
 package dev.quorate.backup.catalog;
 
+import dev.quorate.Text;
 import dev.quorate.backup.catalog.Catalog.Orphan;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.RepositoryLayout.BackupObject;
+import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
@@ -14,20 +16,41 @@ import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.stream.Gatherers;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Gatherer;
+import java.util.stream.Stream;
 
 /// Builds a [Catalog] by listing snapshots and verification records and reading their documents.
+/// Memory grows only with the backups that the trusted key has signed.
 public final class CatalogReader {
-    static final int READ_CONCURRENCY = 8;
+
+    /// Eight times the size of a usual manifest.
+    private static final int UNTRUSTED_BYTES_MAX = 16 << 10;
+
+    private static final int UNTRUSTED_MAX = 10;
+
+    /// Limits the orphans and, if no key is trusted, the backups.
+    private static final int LISTED_MAX = 1000;
+
+    private static final Set<String> PARTS =
+            Set.of(
+                    RepositoryLayout.MANIFEST,
+                    RepositoryLayout.DATA,
+                    RepositoryLayout.ENCRYPTED_DATA,
+                    RepositoryLayout.HOLD);
 
     private final BackupStore store;
     private final RepositoryLayout layout;
@@ -42,125 +65,181 @@ public final class CatalogReader {
     }
 
     /// The listed objects of one backup.
-    private record BackupFolder(BackupObject place, Map<String, StoredObject> parts) {}
+    private record BackupFolder(BackupObject place, Map<String, StoredObject> parts) {
+        String name() {
+            return place.lineage() + "/" + place.id().folder();
+        }
+    }
 
-    /// The result of reading one manifest.
+    /// The result of reading one folder.
     private sealed interface Read {
-        /// @param hold the problem with the backup's hold, if any
-        record Usable(Backup backup, Optional<Unreadable> hold) implements Read {}
+        record Usable(BackupFolder folder, Manifest manifest, SignatureStatus signature)
+                implements Read {}
 
         record Unusable(Unreadable why) implements Read {}
+
+        record NoManifest(BackupFolder folder) implements Read {}
 
         /// The manifest was deleted after it was listed.
         record Gone() implements Read {}
     }
 
+    /// @param hold the problem with the backup's hold, if any
+    private record Completed(Backup backup, Optional<Unreadable> hold) {}
+
     public Catalog read() throws IOException {
-        var verifications = verificationNames();
-        var withManifest = new ArrayList<BackupFolder>();
+        var kept = new ArrayList<Read.Usable>();
+        var untrusted =
+                new PriorityQueue<>(
+                        Comparator.comparing((Read.Usable read) -> read.manifest().id()));
         var orphans = new ArrayList<Orphan>();
-        for (var found : folders()) {
-            if (found.parts().containsKey(RepositoryLayout.MANIFEST)) {
-                withManifest.add(found);
-                continue;
-            }
-            for (var name : List.of(RepositoryLayout.DATA, RepositoryLayout.ENCRYPTED_DATA)) {
-                var data = found.parts().get(name);
-                if (data != null) {
-                    orphans.add(new Orphan(data.key(), data.bytes(), data.modified()));
-                }
-            }
-        }
-        var backups = new ArrayList<Backup>();
-        var unreadable = new ArrayList<Unreadable>();
-        try (var reads =
-                withManifest.stream()
-                        .gather(
-                                Gatherers.mapConcurrent(
-                                        READ_CONCURRENCY, found -> read(found, verifications)))) {
-            reads.forEach(read -> {
-                switch (read) {
-                    case Read.Usable(var backup, var hold) -> {
-                        backups.add(backup);
-                        hold.ifPresent(unreadable::add);
+        var unreadable = UnusableObjects.ofDocuments();
+        scan(read -> {
+            switch (read) {
+                case Read.Usable usable when trusts(usable.signature()) -> kept.add(usable);
+                case Read.Usable usable -> {
+                    untrusted.add(usable);
+                    if (untrusted.size() > (trusted.isPresent() ? UNTRUSTED_MAX : LISTED_MAX)) {
+                        var oldest = untrusted.remove().folder().place();
+                        unreadable.add(
+                                new Unreadable(
+                                        layout.manifest(oldest.lineage(), oldest.id()),
+                                        "the manifest is not signed by a trusted key"));
                     }
-                    case Read.Unusable(var why) -> unreadable.add(why);
-                    case Read.Gone _ -> {}
                 }
-            });
-        } catch (UncheckedIOException failed) {
-            throw failed.getCause();
-        }
-        return new Catalog(layout.cluster(), backups, orphans, unreadable);
+                case Read.Unusable(var why) -> unreadable.add(why);
+                case Read.NoManifest(var folder) ->
+                        Stream.of(RepositoryLayout.DATA, RepositoryLayout.ENCRYPTED_DATA)
+                                .flatMap(name -> Stream.ofNullable(folder.parts().get(name)))
+                                .filter(_ -> orphans.size() < LISTED_MAX)
+                                .forEach(data ->
+                                        orphans.add(
+                                                new Orphan(
+                                                        data.key(),
+                                                        data.bytes(),
+                                                        data.modified())));
+                case Read.Gone _ -> {}
+            }
+        });
+        kept.addAll(untrusted);
+        var names = verificationNames(kept);
+        var backups = new ArrayList<Backup>();
+        ConcurrentReads.forEach(
+                kept.stream(),
+                read -> complete(read, names),
+                completed -> {
+                    backups.add(completed.backup());
+                    completed.hold().ifPresent(unreadable::add);
+                });
+        return new Catalog(layout.cluster(), backups, orphans, unreadable.list());
     }
 
-    private List<BackupFolder> folders() throws IOException {
-        var folders = new TreeMap<String, BackupFolder>();
+    /// Returns the keys with these fingerprints that have signed a manifest.
+    public Set<VerifyingKey> signers(List<String> fingerprints) throws IOException {
+        var signers = new HashSet<VerifyingKey>();
+        scan(read -> {
+            if (read instanceof Read.Usable(_, _, SignatureStatus.Signed(var signer))
+                    && fingerprints.contains(signer.fingerprint())) {
+                signers.add(signer);
+            }
+        });
+        return signers;
+    }
+
+    private boolean trusts(SignatureStatus signature) {
+        return trusted.filter(signature::isSignedBy).isPresent();
+    }
+
+    private void scan(Consumer<Read> visitor) throws IOException {
         try (var objects = store.list(layout.snapshots())) {
-            objects.forEach(object ->
-                    RepositoryLayout.parseBackupKey(object.key(), layout.snapshots())
-                            .ifPresent(place ->
-                                    folders.computeIfAbsent(
-                                                    place.lineage() + "/" + place.id().folder(),
-                                                    _ -> new BackupFolder(place, new HashMap<>()))
-                                            .parts()
-                                            .put(place.name(), object)));
+            ConcurrentReads.forEach(objects.gather(folders()), this::read, visitor);
         }
-        return List.copyOf(folders.values());
     }
 
-    private Map<String, VerificationRecordNames> verificationNames() throws IOException {
+    /// Groups a listing, which is in key order, by folder.
+    private Gatherer<StoredObject, ?, BackupFolder> folders() {
+        return Gatherer.<StoredObject, ArrayDeque<BackupFolder>, BackupFolder>ofSequential(
+                ArrayDeque::new,
+                (open, object, downstream) -> {
+                    RepositoryLayout.parseBackupKey(object.key(), layout.snapshots())
+                            .filter(place -> PARTS.contains(place.name()))
+                            .ifPresent(place -> {
+                                var folder = new BackupFolder(place, new HashMap<>());
+                                if (open.isEmpty()
+                                        || !open.getLast().name().equals(folder.name())) {
+                                    open.add(folder);
+                                }
+                                open.getLast().parts().put(place.name(), object);
+                            });
+                    return open.size() < 2 || downstream.push(open.remove());
+                },
+                (open, downstream) -> open.forEach(downstream::push));
+    }
+
+    private Map<String, VerificationRecordNames> verificationNames(List<Read.Usable> backups)
+            throws IOException {
         var names = new HashMap<String, VerificationRecordNames>();
+        backups.forEach(read -> names.put(read.folder().name(), new VerificationRecordNames()));
         try (var objects = store.list(layout.verifications())) {
             objects.forEach(object ->
                     RepositoryLayout.parseBackupKey(object.key(), layout.verifications())
-                            .ifPresent(place ->
-                                    names.computeIfAbsent(
-                                                    place.lineage() + "/" + place.id().folder(),
-                                                    _ -> new VerificationRecordNames())
-                                            .add(object.key())));
+                            .map(place -> names.get(new BackupFolder(place, Map.of()).name()))
+                            .ifPresent(known -> known.add(object.key())));
         }
         return names;
     }
 
-    private Read read(BackupFolder found, Map<String, VerificationRecordNames> verifications) {
+    private Read read(BackupFolder found) throws IOException {
+        if (!found.parts().containsKey(RepositoryLayout.MANIFEST)) {
+            return new Read.NoManifest(found);
+        }
         var place = found.place();
         var key = layout.manifest(place.lineage(), place.id());
         try {
-            var json = SignedJson.read(SmallObject.read(store, key));
+            var bytes = SmallObject.read(store, key);
+            var json = SignedJson.read(bytes);
+            if (!trusts(json.signatureStatus()) && bytes.length > UNTRUSTED_BYTES_MAX) {
+                throw new DocumentException(
+                        "the manifest is not signed by a trusted key, and is unusually large (%s)"
+                                .formatted(Text.size(bytes.length)));
+            }
             var manifest = ManifestFormat.read(json.fields());
             if (!manifest.cluster().equals(layout.cluster())
                     || !manifest.lineage().equals(place.lineage())
                     || !manifest.id().equals(place.id())) {
-                return new Read.Unusable(
-                        new Unreadable(
-                                key,
-                                "stored under the wrong name: it is the manifest of backup %s of cluster %s"
-                                        .formatted(manifest.id(), manifest.cluster())));
+                throw new DocumentException(
+                        "stored under the wrong name: it is the manifest of backup %s of cluster %s"
+                                .formatted(manifest.id(), manifest.cluster()));
             }
-            var names = verifications.get(place.lineage() + "/" + place.id().folder());
-            var owner =
-                    trusted.filter(json.signatureStatus()::isSignedBy)
-                            .<SignatureStatus>map(SignatureStatus.Signed::new)
-                            .orElse(json.signatureStatus());
-            var hold = hold(found, owner);
-            return new Read.Usable(
-                    new Backup(
-                            manifest,
-                            json.signatureStatus(),
-                            names == null ? List.of() : verifications(names, manifest, owner),
-                            hold.effective(),
-                            complete(found, manifest)),
-                    hold.problem().map(why -> new Unreadable(holdKey(place), why)));
+            return new Read.Usable(found, manifest, json.signatureStatus());
         } catch (DocumentException unusable) {
             return new Read.Unusable(new Unreadable(key, String.valueOf(unusable.getMessage())));
         } catch (UnreadableException lost) {
             return new Read.Unusable(new Unreadable(key, "cannot be read: " + lost.getMessage()));
         } catch (NoSuchFileException deleted) {
             return new Read.Gone();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
         }
+    }
+
+    private Completed complete(Read.Usable read, Map<String, VerificationRecordNames> names)
+            throws IOException {
+        var found = read.folder();
+        var owner =
+                trusted.filter(read.signature()::isSignedBy)
+                        .<SignatureStatus>map(SignatureStatus.Signed::new)
+                        .orElse(read.signature());
+        var hold = hold(found, owner);
+        return new Completed(
+                new Backup(
+                        read.manifest(),
+                        read.signature(),
+                        verifications(
+                                Objects.requireNonNull(names.get(found.name())),
+                                read.manifest(),
+                                owner),
+                        hold.effective(),
+                        hasData(found, read.manifest())),
+                hold.problem().map(why -> new Unreadable(holdKey(found.place()), why)));
     }
 
     private RetentionHold hold(BackupFolder found, SignatureStatus signatureStatus)
@@ -179,7 +258,7 @@ public final class CatalogReader {
 
     /// Data is written before its manifest, but listings are not atomic, so missing data is looked
     /// up directly.
-    private boolean complete(BackupFolder found, Manifest manifest) throws IOException {
+    private boolean hasData(BackupFolder found, Manifest manifest) throws IOException {
         var data = layout.data(manifest);
         return found.parts().values().stream().anyMatch(part -> part.key().equals(data))
                 || store.find(data).isPresent();
@@ -209,10 +288,12 @@ public final class CatalogReader {
             ObjectKey key, Manifest manifest, SignatureStatus signatureStatus) throws IOException {
         try {
             var json = SignedJson.read(SmallObject.read(store, key));
+            if (!(signatureStatus instanceof SignatureStatus.Signed(var signer)
+                    && json.signatureStatus().isSignedBy(signer))) {
+                return Optional.empty();
+            }
             var verification = VerificationRecord.read(json.fields());
-            return signatureStatus instanceof SignatureStatus.Signed(var signer)
-                            && json.signatureStatus().isSignedBy(signer)
-                            && verification.id().equals(manifest.id())
+            return verification.id().equals(manifest.id())
                             && verification.lineage().equals(manifest.lineage())
                             && verification.stored().equals(manifest.stored())
                             && layout.verification(verification).equals(key)

@@ -1,5 +1,7 @@
 package dev.quorate.backup.catalog;
 
+import com.google.common.collect.Comparators;
+
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.SmallObject;
@@ -8,6 +10,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 
@@ -19,6 +22,9 @@ import java.util.List;
 
 /// Reads and writes the drill records in a backup store.
 public final class DrillRecords {
+    /// Anyone who can write to the store can add names.
+    private static final int LISTED_MAX = 10_000;
+
     private final BackupStore store;
     private final RepositoryLayout layout;
 
@@ -43,17 +49,17 @@ public final class DrillRecords {
     ///
     /// @param limit the maximum number to return
     public List<DrillRecord> newest(VerifyingKey trusted, int limit) throws IOException {
-        var keys = new ArrayList<ObjectKey>();
+        List<ObjectKey> keys;
         try (var objects = store.list(layout.verifications())) {
-            objects.forEach(object -> {
-                if (layout.drillTime(object.key()).isPresent()) {
-                    keys.add(object.key());
-                }
-            });
+            keys =
+                    objects.map(StoredObject::key)
+                            .filter(key -> layout.drillTime(key).isPresent())
+                            .collect(
+                                    Comparators.greatest(
+                                            LISTED_MAX,
+                                            Comparator.comparing(
+                                                    key -> layout.drillTime(key).orElseThrow())));
         }
-        keys.sort(
-                Comparator.comparing((ObjectKey key) -> layout.drillTime(key).orElseThrow())
-                        .reversed());
         var drills = new ArrayList<DrillRecord>();
         for (var key : keys) {
             if (drills.size() == limit) {
@@ -61,8 +67,11 @@ public final class DrillRecords {
             }
             try {
                 var json = SignedJson.read(SmallObject.read(store, key));
+                if (!json.signatureStatus().isSignedBy(trusted)) {
+                    continue;
+                }
                 var drill = DrillRecord.read(json.fields());
-                if (json.signatureStatus().isSignedBy(trusted) && layout.drill(drill).equals(key)) {
+                if (layout.drill(drill).equals(key)) {
                     drills.add(drill);
                 }
             } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {

@@ -8,6 +8,7 @@ import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
@@ -35,31 +36,31 @@ public final class Lineages {
     /// @param trusted the key that must have signed a lineage manifest
     public static Lineages read(BackupStore store, RepositoryLayout layout, VerifyingKey trusted)
             throws IOException {
-        var keys = new ArrayList<ObjectKey>();
-        try (var objects = store.list(layout.lineages())) {
-            objects.forEach(object -> keys.add(object.key()));
-        }
         var manifests = new ArrayList<LineageManifest>();
-        var untrusted = new ArrayList<Unreadable>();
-        for (var key : keys) {
-            try {
-                var json = SignedJson.read(SmallObject.read(store, key));
-                var manifest = LineageManifest.read(json.fields());
-                var problem = json.signatureStatus().problem("the lineage manifest", trusted);
-                if (problem.isPresent()) {
-                    untrusted.add(new Unreadable(key, problem.get()));
-                } else if (!layout.lineage(manifest.lineage()).equals(key)) {
-                    untrusted.add(new Unreadable(key, "stored under the wrong name"));
-                } else {
-                    manifests.add(manifest);
+        var untrusted = UnusableObjects.ofDocuments();
+        try (var objects = store.list(layout.lineages())) {
+            for (var key : (Iterable<ObjectKey>) objects.map(StoredObject::key)::iterator) {
+                try {
+                    var json = SignedJson.read(SmallObject.read(store, key));
+                    var problem = json.signatureStatus().problem("the lineage manifest", trusted);
+                    if (problem.isPresent()) {
+                        untrusted.add(new Unreadable(key, problem.get()));
+                        continue;
+                    }
+                    var manifest = LineageManifest.read(json.fields());
+                    if (layout.lineage(manifest.lineage()).equals(key)) {
+                        manifests.add(manifest);
+                    } else {
+                        untrusted.add(new Unreadable(key, "stored under the wrong name"));
+                    }
+                } catch (DocumentException | UnreadableException unusable) {
+                    untrusted.add(new Unreadable(key, "cannot be read: " + unusable.getMessage()));
+                } catch (NoSuchFileException deleted) {
+                    // Deleted after it was listed.
                 }
-            } catch (DocumentException | UnreadableException unusable) {
-                untrusted.add(new Unreadable(key, "cannot be read: " + unusable.getMessage()));
-            } catch (NoSuchFileException deleted) {
-                // Deleted after it was listed.
             }
         }
-        return new Lineages(manifests, untrusted);
+        return new Lineages(manifests, untrusted.list());
     }
 
     /// Returns the untrusted or invalid objects among the lineage manifests.

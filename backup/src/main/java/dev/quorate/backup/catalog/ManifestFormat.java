@@ -9,6 +9,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 
+import java.time.DateTimeException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -103,7 +104,7 @@ public final class ManifestFormat {
                                 .formatted(fields.string("id"), manifest.id()));
             }
             return manifest;
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException | DateTimeException | ArithmeticException wrong) {
             throw new DocumentException("inconsistent fields: " + wrong.getMessage(), wrong);
         }
     }

@@ -1,6 +1,7 @@
 package dev.quorate.backup.catalog;
 
 import dev.quorate.backup.catalog.Catalog.Unreadable;
+import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.SignedJson;
@@ -12,11 +13,9 @@ import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Gatherers;
 
 /// Finds untrusted or invalid verification and drill records. The catalog ignores them, but they
 /// can indicate that another party writes to the store.
@@ -25,28 +24,17 @@ import java.util.stream.Gatherers;
 public record UntrustedRecords(BackupStore store, RepositoryLayout layout, VerifyingKey trusted) {
     /// @param folder the prefix of all verification records, or a prefix within it
     public List<Unreadable> in(String folder) throws IOException {
-        List<ObjectKey> keys;
+        var untrusted = UnusableObjects.ofDocuments();
         try (var objects = store.list(folder)) {
-            keys = objects.map(StoredObject::key).filter(this::wouldBeRead).toList();
+            ConcurrentReads.forEach(
+                    objects.map(StoredObject::key).filter(this::wouldBeRead),
+                    key ->
+                            problem(key)
+                                    .map(why ->
+                                            new Unreadable(key, why + "; the record is ignored")),
+                    found -> found.ifPresent(untrusted::add));
         }
-        try {
-            return keys.stream()
-                    .gather(
-                            Gatherers.mapConcurrent(
-                                    CatalogReader.READ_CONCURRENCY, this::untrusted))
-                    .flatMap(Optional::stream)
-                    .toList();
-        } catch (UncheckedIOException failed) {
-            throw failed.getCause();
-        }
-    }
-
-    private Optional<Unreadable> untrusted(ObjectKey key) {
-        try {
-            return problem(key).map(why -> new Unreadable(key, why + "; the record is ignored"));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
+        return untrusted.list();
     }
 
     private boolean wouldBeRead(ObjectKey key) {

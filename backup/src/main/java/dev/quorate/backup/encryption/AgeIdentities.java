@@ -123,6 +123,12 @@ public final class AgeIdentities {
         return new AgeRecipients(recipients);
     }
 
+    /// Returns whether one of these identities belongs to one of the recipients.
+    public boolean opens(List<String> recipients) {
+        return recipients().texts().stream()
+                .anyMatch(own -> recipients.stream().anyMatch(own::equalsIgnoreCase));
+    }
+
     public boolean any() {
         return !keys.isEmpty();
     }

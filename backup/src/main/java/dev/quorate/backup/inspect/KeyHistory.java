@@ -42,15 +42,28 @@ public record KeyHistory(
     /// before their exact time is known, so that deleting a million keys needs bounded memory.
     private static final int BUFFERED_MAX = 10_000;
 
+    /// Reports what the identities cannot open as missing.
+    ///
+    /// @throws OperatorException [dev.quorate.Failure#WRONG_KEY] if they open none of the archive
     public void read(HistoryQuery query, HistoryVisitor visitor)
             throws IOException, InterruptedException {
+        // After a change of keys, only a part of the history can be opened.
+        var readable =
+                new LogCatalog(
+                        catalog.cluster(),
+                        catalog.segments().stream().filter(log::decryptable).toList(),
+                        catalog.gaps(),
+                        catalog.unusable());
         for (var chapter : timeline.lineageHistories()) {
             var wanted = chapter.ranges().stream().filter(query::overlaps).toList();
             if (!wanted.isEmpty()) {
                 visitor.startLineage(chapter);
             }
             for (var range : wanted) {
-                new Reading(query, visitor, chapter).read(range);
+                if (range instanceof Logged && readable.segments().isEmpty()) {
+                    log.requireDecryptable(catalog.segments());
+                }
+                new Reading(query, visitor, chapter, readable).read(range);
             }
         }
     }
@@ -59,9 +72,15 @@ public record KeyHistory(
         private final HistoryQuery query;
         private final HistoryVisitor visitor;
         private final LineageHistory chapter;
+        private final LogCatalog readable;
         private final List<KeyEvent> buffered = new ArrayList<>();
 
-        Reading(HistoryQuery query, HistoryVisitor visitor, LineageHistory chapter) {
+        Reading(
+                HistoryQuery query,
+                HistoryVisitor visitor,
+                LineageHistory chapter,
+                LogCatalog readable) {
+            this.readable = readable;
             this.query = query;
             this.visitor = visitor;
             this.chapter = chapter;
@@ -80,7 +99,7 @@ public record KeyHistory(
             long last = Math.min(last(range), query.lastRevision());
             long after = Math.max(first(range), query.firstRevision()) - 1;
             while (after < last) {
-                try (var cursor = log.read(catalog, range.lineage(), after, scratch)) {
+                try (var cursor = log.read(readable, range.lineage(), after, scratch)) {
                     long reached = log(cursor, range, after, last);
                     if (reached >= last) {
                         return;
@@ -171,7 +190,7 @@ public record KeyHistory(
                 throws IOException {
             long next =
                     entries(range).stream()
-                            .filter(entry -> entry.first() > reached + 1)
+                            .filter(entry -> entry.first() > reached + 1 && log.decryptable(entry))
                             .min(Comparator.comparingLong(Entry::first))
                             .map(Entry::first)
                             .filter(first -> first <= last)
@@ -184,7 +203,7 @@ public record KeyHistory(
                             range.notBefore(),
                             range.notAfter(),
                             unusable.isEmpty()
-                                    ? List.of("their segment is missing")
+                                    ? List.of(whyUnread(range, reached + 1))
                                     : unusable.stream()
                                             .map(bad -> bad.key() + " " + bad.reason())
                                             .distinct()
@@ -192,10 +211,29 @@ public record KeyHistory(
             return next - 1;
         }
 
+        private String whyUnread(Logged range, long revision) {
+            return entries(range).stream()
+                    .filter(entry ->
+                            entry.first() <= revision
+                                    && revision <= entry.last()
+                                    && !log.decryptable(entry))
+                    .findFirst()
+                    .flatMap(entry -> entry.segment().encryption())
+                    .map(with -> encryptedFor(with.recipients()))
+                    .orElse("their segment is missing");
+        }
+
+        private static String encryptedFor(List<String> recipients) {
+            return "encrypted for %s; add --identity FILE".formatted(String.join(", ", recipients));
+        }
+
         private void snapshot(Stored range) throws IOException, InterruptedException {
             var manifest = range.snapshot();
             if (!backups.decryptable(manifest)) {
-                visitor.missing(unread(range, "it is encrypted; use --identity FILE"));
+                visitor.missing(
+                        unread(
+                                range,
+                                encryptedFor(manifest.encryption().orElseThrow().recipients())));
                 return;
             }
             scratch.requireSpace(manifest.raw().bytes());

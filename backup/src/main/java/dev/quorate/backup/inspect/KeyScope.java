@@ -1,6 +1,7 @@
 package dev.quorate.backup.inspect;
 
 import java.util.Arrays;
+import java.util.List;
 
 /// Selects keys by prefix or by exact name.
 public sealed interface KeyScope {
@@ -32,10 +33,10 @@ public sealed interface KeyScope {
     }
 
     /// Returns the equivalent command-line option.
-    default String option() {
+    default List<String> option() {
         return switch (this) {
-            case Prefix(var bytes) -> "--prefix " + ShellText.quoted(of(bytes));
-            case Key(var bytes) -> "--key " + ShellText.quoted(of(bytes));
+            case Prefix(var bytes) -> List.of("--prefix", KeyText.argument(bytes));
+            case Key(var bytes) -> List.of("--key", KeyText.argument(bytes));
         };
     }
 

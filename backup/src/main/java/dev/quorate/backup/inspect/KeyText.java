@@ -7,12 +7,15 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /// Converts binary keys and values to printable text and back. Unprintable bytes, which could
 /// manipulate a terminal, are written as `\xNN`, and a backslash as `\\`.
 public final class KeyText {
     private static final int ASCII_PRINTABLE_MIN = 0x20;
     private static final int ASCII_PRINTABLE_MAX = 0x7e;
+
+    private static final Pattern SPECIAL = Pattern.compile("^-|[ !\"#$&'()*;<>?\\[\\]^`{|}~]");
 
     private KeyText() {}
 
@@ -31,6 +34,18 @@ public final class KeyText {
             }
         }
         return text.toString();
+    }
+
+    /// Returns a name from etcd as an argument that [#parse] accepts. Everything that a shell or an
+    /// option parser could interpret is escaped, so the name stays one word even if its quotes are
+    /// lost.
+    public static String argument(byte[] bytes) {
+        return SPECIAL.matcher(of(bytes))
+                .replaceAll(found -> "\\\\x%02x".formatted((int) found.group().charAt(0)));
+    }
+
+    public static String argument(String name) {
+        return argument(name.getBytes(StandardCharsets.UTF_8));
     }
 
     private static void append(StringBuilder text, int point) {

@@ -9,16 +9,19 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.SequencedMap;
 
 /// Groups deletions into bursts: keys of one group that are deleted in quick succession.
 public final class MassDeletionDetector implements HistoryVisitor {
     /// If times are unknown, deletions more than this many revisions apart belong to separate
     /// bursts.
     private static final long REVISIONS_APART_MAX = 100;
+
+    /// Beyond this much memory, the burst that has been quiet for longest ends.
+    private static final long OPEN_BYTES_MAX = 32 << 20;
 
     private static final Comparator<MassDeletion> BY_SIZE =
             Comparator.comparingLong(MassDeletion::deletions)
@@ -28,9 +31,10 @@ public final class MassDeletionDetector implements HistoryVisitor {
     private final long deletionsMin;
     private final int burstsMax;
     private final RoutineDeletions routine;
-    private final Map<Group, OpenBurst> open = new HashMap<>();
+    private final SequencedMap<Group, OpenBurst> open = new LinkedHashMap<>();
     private final PriorityQueue<MassDeletion> found = new PriorityQueue<>(BY_SIZE);
     private final List<RevisionRange.Missing> missing = new ArrayList<>();
+    private long openBytes;
     private long omitted;
     private long order;
 
@@ -69,6 +73,10 @@ public final class MassDeletionDetector implements HistoryVisitor {
             deletions++;
         }
 
+        long bytes() {
+            return 600L + first.key().length + last.key().length;
+        }
+
         /// Returns the common prefix of the keys, cut back to a slash.
         private byte[] prefix(int group) {
             int end = common;
@@ -104,15 +112,22 @@ public final class MassDeletionDetector implements HistoryVisitor {
             return;
         }
         var group = routine.group(change.key());
-        var known = open.get(group);
-        if (known != null && follows(known, change, group.perMinute())) {
-            known.add(change);
-            return;
+        var burst = open.remove(group);
+        openBytes -= burst == null ? 0 : burst.bytes();
+        if (burst != null && follows(burst, change, group.perMinute())) {
+            burst.add(change);
+        } else {
+            if (burst != null) {
+                close(burst);
+            }
+            burst = new OpenBurst(change, order++);
         }
-        if (known != null) {
-            close(known);
+        open.put(group, burst);
+        for (openBytes += burst.bytes(); openBytes > OPEN_BYTES_MAX; ) {
+            var quietest = open.pollFirstEntry().getValue();
+            openBytes -= quietest.bytes();
+            close(quietest);
         }
-        open.put(group, new OpenBurst(change, order++));
     }
 
     private boolean follows(OpenBurst burst, KeyEvent next, int steady) {
@@ -143,6 +158,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
                 .sorted(Comparator.comparingLong(one -> one.order))
                 .forEach(this::close);
         open.clear();
+        openBytes = 0;
     }
 
     private void close(OpenBurst ended) {

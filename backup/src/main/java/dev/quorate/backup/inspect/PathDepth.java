@@ -13,6 +13,9 @@ public record PathDepth(int parts) {
     public static final PathDepth NATURAL = new PathDepth(0);
     public static final int PARTS_MAX = 64;
 
+    /// Limits a group's name, because a key can have a megabyte and groups are kept in memory.
+    static final int BYTES_MAX = 256;
+
     /// The key prefixes of Kubernetes and OpenShift.
     private static final List<byte[]> KUBERNETES =
             List.of(ascii("/registry/"), ascii("/kubernetes.io/"), ascii("/openshift.io/"));
@@ -70,7 +73,7 @@ public record PathDepth(int parts) {
     }
 
     private static int slash(byte[] key, int from) {
-        for (int i = from; i < key.length; i++) {
+        for (int i = from; i < Math.min(key.length, BYTES_MAX); i++) {
             if (key[i] == '/') {
                 return i;
             }

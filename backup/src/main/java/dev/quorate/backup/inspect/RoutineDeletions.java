@@ -9,6 +9,8 @@ import java.util.TreeMap;
 /// Learns the steady rate of deletions by prefix, such as expiring events and locks, from the
 /// minutes before an incident. The rate is the median, so an earlier accident does not raise it.
 final class RoutineDeletions {
+    private static final int PREFIXES_MAX = 50_000;
+
     private final List<Long> minuteEnds;
     private final TreeMap<String, int[]> counts = new TreeMap<>();
     private final TreeMap<String, Integer> rates = new TreeMap<>();
@@ -24,7 +26,7 @@ final class RoutineDeletions {
     boolean learn(KeyEvent deletion) {
         int minute = (int) minuteEnds.stream().filter(end -> end < deletion.revision()).count();
         if (minute < minuteEnds.size()) {
-            countsAbove(new String(deletion.key(), ISO_8859_1))[minute]++;
+            countsAbove(counts.size() < PREFIXES_MAX ? path(deletion.key()) : "")[minute]++;
         }
         return minute < minuteEnds.size();
     }
@@ -43,11 +45,15 @@ final class RoutineDeletions {
             }
         }
         int natural = PathDepth.NATURAL.group(key).length;
-        var prefix = new String(key, ISO_8859_1);
+        var prefix = path(key);
         while (prefix.length() > natural && !rates.containsKey(prefix)) {
             prefix = parent(prefix);
         }
         return new Group(prefix, rates.getOrDefault(prefix, 0));
+    }
+
+    private static String path(byte[] key) {
+        return new String(key, 0, Math.min(key.length, PathDepth.BYTES_MAX), ISO_8859_1);
     }
 
     private int[] countsAbove(String path) {

@@ -1,5 +1,7 @@
 package dev.quorate.backup.inspect;
 
+import dev.quorate.Text;
+
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -10,12 +12,16 @@ public final class ShellText {
 
     private ShellText() {}
 
-    /// Quotes a word for a POSIX shell if necessary.
+    /// Quotes a word for a POSIX shell if necessary. The result is always one printable line.
     public static String quoted(String word) {
+        if (!Text.printable(word).equals(word)) {
+            return "$'" + KeyText.argument(word) + "'";
+        }
         return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 
-    /// Returns the quoted words, each preceded by a space, for appending to a command.
+    /// Returns the quoted words, each preceded by a space, for appending to a command. Names from
+    /// etcd must have passed [KeyText#argument].
     public static String arguments(List<String> words) {
         return words.stream().map(word -> " " + quoted(word)).collect(Collectors.joining());
     }

@@ -8,6 +8,8 @@ import java.util.List;
 /// Converts a CustomResourceDefinition to `v1`. The API server stores definitions as `v1beta1`,
 /// which is more compact (kubernetes/kubernetes#82292), but has not served that version since 1.22.
 final class DefinitionConverter {
+    private static final int COPIES_BYTES_MAX = 8 << 20;
+
     private DefinitionConverter() {}
 
     /// Converts in place. Leaves other objects unchanged.
@@ -26,6 +28,11 @@ final class DefinitionConverter {
         for (var name :
                 List.of("schema", "subresources", "additionalPrinterColumns", "selectableFields")) {
             var shared = spec.remove(name);
+            if (shared != null
+                    && (long) shared.toString().length() * spec.path("versions").size()
+                            > COPIES_BYTES_MAX) {
+                throw new IllegalArgumentException("too many versions");
+            }
             for (var version : spec.path("versions")) {
                 if (shared != null && version instanceof ObjectNode object) {
                     object.set(name, shared.deepCopy());

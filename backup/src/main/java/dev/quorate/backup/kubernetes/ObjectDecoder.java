@@ -42,6 +42,9 @@ public record ObjectDecoder(EncryptionConfig encryption) {
         } catch (JacksonException malformed) {
             // The parser's message quotes the input, which may be secret.
             throw new UnreadableValueException("invalid JSON");
+        } catch (RuntimeException | StackOverflowError hostile) {
+            // Any client can write a value, and one value must not end a scan.
+            throw new UnreadableValueException("the value is malformed or too complex");
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.quorate.backup.kubernetes;
 
+import dev.quorate.backup.inspect.KeyText;
+
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -45,6 +47,14 @@ public record ObjectFilter(String kind, String group, String namespace, String n
                         || (key.group().isEmpty()
                                 ? ProtobufSchema.hasGroup(group)
                                 : group.equals(key.group())));
+    }
+
+    /// Returns the command-line arguments for a filter that has a kind and a name.
+    public List<String> arguments() {
+        var object = KeyText.argument(kind + (group.isEmpty() ? "" : "." + group) + "/" + name);
+        return namespace.isEmpty()
+                ? List.of(object)
+                : List.of(object, "-n", KeyText.argument(namespace));
     }
 
     /// Returns a description for messages, such as `secret/db in namespace shop`.

@@ -1,5 +1,6 @@
 package dev.quorate.backup.log;
 
+import com.google.common.collect.Comparators;
 import com.google.common.io.ByteStreams;
 
 import dev.quorate.ErrorCode;
@@ -7,7 +8,9 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.UnusableObjects;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DigestingInput;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
@@ -38,7 +41,6 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -49,14 +51,17 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /// Reads and writes the archive of one cluster in a store. The store is the only source of truth,
 /// and objects that the cluster's key did not sign are not used.
 public final class ChangeLog {
 
-    private static final int READ_CONCURRENCY = 8;
+    /// Limits the names that are kept to find the newest segment, because anyone can add some.
+    private static final int CANDIDATES_MAX = 1000;
+
     private static final int UPLOAD_BUFFER_BYTES = 64 << 10;
 
     private final BackupStore store;
@@ -133,77 +138,63 @@ public final class ChangeLog {
 
     private record Listed(ObjectKey key, RepositoryLayout.SegmentLocation place, long bytes) {}
 
-    private List<Listed> listed(String folder) throws IOException {
-        var listed = new ArrayList<Listed>();
-        try (var objects = store.list(folder)) {
-            for (StoredObject object : (Iterable<StoredObject>) objects::iterator) {
-                RepositoryLayout.parseSegmentKey(object.key(), layout.log())
-                        .ifPresent(place ->
-                                listed.add(new Listed(object.key(), place, object.bytes())));
-            }
-        }
-        return listed;
+    private Stream<Listed> listed(String folder) throws IOException {
+        return store.list(folder)
+                .flatMap(object ->
+                        RepositoryLayout.parseSegmentKey(object.key(), layout.log())
+                                .map(place -> new Listed(object.key(), place, object.bytes()))
+                                .stream());
     }
 
     /// Lists all segments and gaps, and reads the footer of each segment.
     public LogCatalog catalog() throws IOException {
         var entries = new ArrayList<Entry>();
-        var unusable = new ArrayList<Unusable>();
+        var unusable = new UnusableObjects<>(Unusable::key, Unusable::new);
         var cache = cacheFile.map(SegmentCache::open);
-        var listed = listed(layout.log());
-        try (var results =
-                listed.stream()
-                        .gather(
-                                Gatherers.mapConcurrent(
-                                        READ_CONCURRENCY, one -> readFooter(one, cache)))) {
-            results.forEach(readFooter -> {
-                switch (readFooter) {
-                    case FooterResult.Usable(var entry) -> entries.add(entry);
-                    case FooterResult.Rejected(var why, _) -> unusable.add(why);
-                    case FooterResult.Gone _ -> {}
-                }
-            });
-        } catch (UncheckedIOException failed) {
-            throw failed.getCause();
+        try (var listed = listed(layout.log())) {
+            ConcurrentReads.forEach(
+                    listed,
+                    one -> fetcher.readFooter(one.key(), one.place(), one.bytes(), cache),
+                    footer -> {
+                        switch (footer) {
+                            case FooterResult.Usable(var entry) -> entries.add(entry);
+                            case FooterResult.Rejected(var why, _) -> unusable.add(why);
+                            case FooterResult.Gone _ -> {}
+                        }
+                    });
         }
-        if (cache.isPresent()) {
-            cache.get()
-                    .save(listed.stream().map(one -> one.key().text()).collect(Collectors.toSet()));
-        }
-        return new LogCatalog(layout.cluster(), entries, gaps(unusable), unusable);
+        cache.ifPresent(used ->
+                used.save(
+                        entries.stream()
+                                .map(entry -> entry.key().text())
+                                .collect(Collectors.toSet())));
+        var gaps = gaps(unusable::add);
+        return new LogCatalog(layout.cluster(), entries, gaps, unusable.list());
     }
 
-    private FooterResult readFooter(Listed listed, Optional<SegmentCache> cache) {
-        try {
-            return fetcher.readFooter(listed.key(), listed.place(), listed.bytes(), cache);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
-    }
-
-    private List<Gap> gaps(List<Unusable> unusable) throws IOException {
-        var keys = new ArrayList<ObjectKey>();
-        try (var objects = store.list(layout.gaps())) {
-            objects.forEach(object -> keys.add(object.key()));
-        }
+    private List<Gap> gaps(Consumer<Unusable> unusable) throws IOException {
         var gaps = new ArrayList<Gap>();
-        for (var key : keys) {
-            try {
-                var json = SignedJson.read(SmallObject.read(store, key));
-                var gap = Gap.read(json.fields());
-                if (!json.signatureStatus().isSignedBy(trusted)) {
-                    unusable.add(new Unusable(key, "is not signed by the cluster's key"));
-                } else if (!layout.gap(gap).equals(key)) {
-                    unusable.add(new Unusable(key, "is stored under the wrong name"));
-                } else {
-                    gaps.add(gap);
+        try (var objects = store.list(layout.gaps())) {
+            for (var key : (Iterable<ObjectKey>) objects.map(StoredObject::key)::iterator) {
+                try {
+                    var json = SignedJson.read(SmallObject.read(store, key));
+                    if (!json.signatureStatus().isSignedBy(trusted)) {
+                        unusable.accept(new Unusable(key, "is not signed by the cluster's key"));
+                        continue;
+                    }
+                    var gap = Gap.read(json.fields());
+                    if (layout.gap(gap).equals(key)) {
+                        gaps.add(gap);
+                    } else {
+                        unusable.accept(new Unusable(key, "is stored under the wrong name"));
+                    }
+                } catch (DocumentException damaged) {
+                    unusable.accept(new Unusable(key, "is invalid: " + damaged.getMessage()));
+                } catch (UnreadableException lost) {
+                    unusable.accept(new Unusable(key, "cannot be read: " + lost.getMessage()));
+                } catch (NoSuchFileException deleted) {
+                    unusable.accept(new Unusable(key, "was deleted while it was being read"));
                 }
-            } catch (DocumentException damaged) {
-                unusable.add(new Unusable(key, "is invalid: " + damaged.getMessage()));
-            } catch (UnreadableException lost) {
-                unusable.add(new Unusable(key, "cannot be read: " + lost.getMessage()));
-            } catch (NoSuchFileException deleted) {
-                unusable.add(new Unusable(key, "was deleted while it was being read"));
             }
         }
         return gaps;
@@ -220,12 +211,17 @@ public final class ChangeLog {
     /// @param failIfUnreadable whether to fail rather than skip a segment that cannot be read,
     ///   since the failure may be temporary
     public Optional<Entry> newest(LineageId lineage, boolean failIfUnreadable) throws IOException {
-        var listed =
-                listed(layout.log(lineage)).stream()
-                        .sorted(
-                                Comparator.comparingLong((Listed at) -> at.place().name().last())
-                                        .reversed())
-                        .toList();
+        List<Listed> listed;
+        try (var all = listed(layout.log(lineage))) {
+            listed =
+                    all.collect(
+                            Comparators.greatest(
+                                    CANDIDATES_MAX,
+                                    Comparator.comparingLong(
+                                                    (Listed at) -> at.place().name().last())
+                                            .thenComparing(
+                                                    Listed::key, Comparator.reverseOrder())));
+        }
         for (var at : listed) {
             switch (fetcher.readFooter(at.key(), at.place(), at.bytes(), Optional.empty())) {
                 case FooterResult.Usable(var entry) -> {
@@ -239,7 +235,11 @@ public final class ChangeLog {
                 case FooterResult.Gone _ -> {}
             }
         }
-        return Optional.empty();
+        return listed.size() < CANDIDATES_MAX
+                ? Optional.empty()
+                : catalog().segments().stream()
+                        .filter(entry -> entry.lineage().equals(lineage))
+                        .max(Comparator.comparingLong(Entry::last));
     }
 
     /// Returns the chain hash H(last - 1) of a segment. For an unencrypted segment this reads the
@@ -257,6 +257,11 @@ public final class ChangeLog {
         } finally {
             Files.deleteIfExists(file);
         }
+    }
+
+    /// Returns whether the segment is unencrypted or one of the identities opens it.
+    public boolean decryptable(Entry entry) {
+        return fetcher.decryptable(entry.segment());
     }
 
     /// Returns the unmasked HashKV samples of a segment.
@@ -400,7 +405,7 @@ public final class ChangeLog {
     /// Records a gap created by retention and deletes the gap records that it makes redundant.
     public void recordRemoved(Gap gap, SigningKey key) throws IOException, InterruptedException {
         record(gap, key);
-        for (var older : gaps(new ArrayList<>())) {
+        for (var older : gaps(_ -> {})) {
             if (older.within(gap)) {
                 store.delete(layout.gap(older));
             }

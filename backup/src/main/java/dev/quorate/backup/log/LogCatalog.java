@@ -1,6 +1,7 @@
 package dev.quorate.backup.log;
 
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.UnusableObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.log.segment.ChainHash;
@@ -29,7 +30,7 @@ import java.util.stream.LongStream;
 ///
 /// @param segments the usable segments, sorted by lineage and revision
 /// @param gaps the recorded gaps
-/// @param unusable corrupt, untrusted or misplaced objects, each with the reason
+/// @param unusable corrupt, untrusted or misplaced objects; see [UnusableObjects]
 public record LogCatalog(
         String cluster, List<Entry> segments, List<Gap> gaps, List<Unusable> unusable) {
     private static final Comparator<Entry> ORDER =
@@ -65,6 +66,10 @@ public record LogCatalog(
     /// @param reason a predicate that follows the object key, such as `is truncated`
     /// @param corrupt whether the object is a segment whose defect can be accidental
     public record Unusable(ObjectKey key, String reason, boolean corrupt) {
+        public Unusable {
+            reason = UnusableObjects.shortened(reason);
+        }
+
         /// Describes an object that is not a segment or no longer exists.
         Unusable(ObjectKey key, String reason) {
             this(key, reason, false);

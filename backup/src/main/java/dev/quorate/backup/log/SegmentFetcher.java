@@ -28,7 +28,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Reads segments from a store: only the footer for the catalog, or the whole object for its
 /// events.
@@ -39,6 +42,7 @@ final class SegmentFetcher {
     private final BackupStore store;
     private final VerifyingKey trusted;
     private final AgeIdentities identities;
+    private final Map<List<String>, Boolean> opened = new ConcurrentHashMap<>();
 
     SegmentFetcher(BackupStore store, VerifyingKey trusted, AgeIdentities identities) {
         this.store = store;
@@ -94,6 +98,7 @@ final class SegmentFetcher {
             long from = Math.max(0, size - SegmentFormat.FOOTER_BYTES_MAX);
             var tail = read(key, from, SegmentFormat.FOOTER_BYTES_MAX);
             var segment = SegmentFooter.decode(tail);
+            SegmentFile.requireSigner(segment, trusted);
             if (cache.isPresent()) {
                 int length = SegmentFooter.length(tail);
                 cache.get()
@@ -149,9 +154,11 @@ final class SegmentFetcher {
         return fetched.read(identities);
     }
 
-    /// Returns whether the body is unencrypted or an identity is available.
+    /// Returns whether the body is unencrypted or one of the identities opens it.
     boolean decryptable(Segment segment) {
-        return segment.encryption().isEmpty() || identities.any();
+        return segment.encryption()
+                .map(with -> opened.computeIfAbsent(with.recipients(), identities::opens))
+                .orElse(true);
     }
 
     /// Tests the identities against the age header of an encrypted segment.

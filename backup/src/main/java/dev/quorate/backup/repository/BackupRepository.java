@@ -34,6 +34,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.MemberId;
@@ -45,7 +46,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,8 +85,8 @@ public final class BackupRepository {
         return new BackupRepository(store, layout, newIdentities, signer);
     }
 
-    /// Returns a copy whose catalog accepts this key's holds and verification records for the
-    /// backups of its predecessors.
+    /// Returns a copy whose catalog has all backups of this key and its predecessors, and only a
+    /// few others. Without a key, the catalog has the newest 1,000 backups.
     public BackupRepository trusting(VerifyingKey key) {
         return new BackupRepository(store, layout, identities, Optional.of(key));
     }
@@ -276,9 +276,9 @@ public final class BackupRepository {
         }
     }
 
-    /// Returns whether the backup is unencrypted or an identity is available.
+    /// Returns whether the backup is unencrypted or one of the identities opens it.
     public boolean decryptable(Manifest manifest) {
-        return manifest.encryption().isEmpty() || identities.any();
+        return manifest.encryption().map(with -> identities.opens(with.recipients())).orElse(true);
     }
 
     /// Checks a backup against its manifest.
@@ -418,12 +418,10 @@ public final class BackupRepository {
     public void delete(Manifest manifest) throws IOException {
         store.delete(layout.manifest(manifest.lineage(), manifest.id()));
         store.delete(layout.data(manifest));
-        var verifications = new ArrayList<ObjectKey>();
         try (var objects = store.list(layout.verifications(manifest.lineage(), manifest.id()))) {
-            objects.forEach(object -> verifications.add(object.key()));
-        }
-        for (var verification : verifications) {
-            store.delete(verification);
+            for (var verification : (Iterable<StoredObject>) objects::iterator) {
+                store.delete(verification.key());
+            }
         }
     }
 

@@ -110,7 +110,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         new Successions(store, layout).requireCurrent(own);
         var untrusted = untrustedClusterManifest(own);
         if (untrusted.isPresent() || store.find(layout.clusterManifest()).isEmpty()) {
-            var all = new CatalogReader(store, layout, Optional.empty()).read().backups();
+            var all = new CatalogReader(store, layout, Optional.of(own)).read().backups();
             if (all.stream().noneMatch(at -> at.signatureStatus().isSignedBy(own))) {
                 clusterManifest()
                         .map(found -> Stream.of(found.manifest().uid()))

@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.CatalogReader;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
@@ -18,9 +19,11 @@ import dev.quorate.certs.VerifyingKey;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /// Reads and writes the records in which a signing key endorses the keys that it replaced.
 ///
@@ -50,14 +53,11 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     /// Returns a key that accepts the signers with these fingerprints and their predecessors, or
     /// empty if none of them has signed anything in the repository.
     public Optional<VerifyingKey> trust(List<String> fingerprints) throws IOException {
-        var signers = new ArrayList<>(successors());
+        var signers = successors(key -> fingerprints.contains(key.fingerprint()));
         new RepositoryOwnership(store, layout).signer().ifPresent(signers::add);
         if (!signers.stream().map(VerifyingKey::fingerprint).toList().containsAll(fingerprints)) {
-            for (var backup : new CatalogReader(store, layout, Optional.empty()).read().backups()) {
-                if (backup.signatureStatus() instanceof SignatureStatus.Signed(var signer)) {
-                    signers.add(signer);
-                }
-            }
+            signers.addAll(
+                    new CatalogReader(store, layout, Optional.empty()).signers(fingerprints));
         }
         return signers.stream()
                 .filter(signer -> fingerprints.contains(signer.fingerprint()))
@@ -66,19 +66,25 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
 
     /// Returns the key with the predecessors that it has endorsed.
     VerifyingKey withPredecessors(VerifyingKey key) throws IOException {
-        return successors().stream()
-                .filter(key::equals)
+        return successors(key::equals).stream()
                 .reduce(key, (one, other) -> one.succeeding(other.accepted()));
     }
 
-    private List<VerifyingKey> successors() throws IOException {
-        var successors = new ArrayList<VerifyingKey>();
+    /// Returns each wanted signer once, with the predecessors of all its records.
+    private List<VerifyingKey> successors(Predicate<VerifyingKey> wanted) throws IOException {
+        var successors = new HashMap<VerifyingKey, VerifyingKey>();
         try (var objects = store.list(layout.successions())) {
-            for (var object : objects.toList()) {
-                successor(object.key()).ifPresent(successors::add);
-            }
+            ConcurrentReads.forEach(
+                    objects,
+                    object -> successor(object.key()).filter(wanted),
+                    found ->
+                            found.ifPresent(key ->
+                                    successors.merge(
+                                            key,
+                                            key,
+                                            (one, other) -> one.succeeding(other.accepted()))));
         }
-        return successors;
+        return new ArrayList<>(successors.values());
     }
 
     /// Returns the signer of a record with its predecessors, or empty if the record is invalid.

@@ -130,7 +130,8 @@ public final class BackupVerifier {
             var note =
                     decryptable
                             ? Optional.<String>empty()
-                            : Optional.of("the backup is encrypted and no identity was given");
+                            : Optional.of(
+                                    "the backup is encrypted and none of its identities was given");
             return recordVerdict(
                     backup, VerificationLevel.CHECKSUM, Optional.empty(), Optional.empty(), note);
         }

@@ -75,4 +75,29 @@ class KeyTextTest {
         assertThat(ShellText.quoted("")).isEqualTo("''");
         assertThat(ShellText.arguments(List.of("--store", "a b"))).isEqualTo(" --store 'a b'");
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "a\nquorate x; touch X #",
+                "-n",
+                "'$(id)' `id` \"",
+                "a\\x00 *",
+                "schön\u202e"
+            })
+    void namesAndPathsSurviveAShell(String name) throws Exception {
+        var argument = KeyText.argument(name);
+        var printed = ShellText.arguments(List.of(argument, name));
+        var shell = new ProcessBuilder("bash").start();
+        try (var script = shell.outputWriter(StandardCharsets.UTF_8)) {
+            script.write("printf '%s\\0'" + printed);
+        }
+
+        assertThat(printed).hasLineCount(1);
+        assertThat(argument).doesNotStartWith("-").matches("[\\p{L}\\d\\\\-]+");
+        assertThat(KeyText.parse(argument)).asString(StandardCharsets.UTF_8).isEqualTo(name);
+        assertThat(shell.getInputStream().readAllBytes())
+                .asString(StandardCharsets.UTF_8)
+                .isEqualTo(argument + "\0" + name + "\0");
+    }
 }

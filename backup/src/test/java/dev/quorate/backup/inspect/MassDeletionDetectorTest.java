@@ -192,4 +192,21 @@ class MassDeletionDetectorTest {
                 .extracting(MassDeletionDetectorTest::text)
                 .containsExactly("2  5..6 0 ms");
     }
+
+    @Test
+    void findsBurstAmongHugeKeysWithBoundedMemory() {
+        bursts = new MassDeletionDetector(Duration.ofSeconds(10), 2, 3, List.of(1L));
+        delete(1, 0, "/".repeat(1 << 20));
+        delete(2, 0, "/early/1");
+        for (int i = 0; i < 200; i++) {
+            delete(10 + 2 * i, 1, i + "/".repeat(1 << 20));
+            delete(11 + 2 * i, 1, "/app/" + i);
+        }
+        // This would continue a burst if the first deletion were still in memory.
+        delete(500, 2, "/early/2");
+
+        assertThat(bursts.found())
+                .extracting(MassDeletionDetectorTest::text)
+                .containsExactly("200 /app/ 11..409 0 ms");
+    }
 }

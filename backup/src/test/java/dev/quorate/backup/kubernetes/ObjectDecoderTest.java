@@ -71,6 +71,20 @@ class ObjectDecoderTest {
     }
 
     @Test
+    void refusesValuesThatWouldExhaustMemoryOrFail() {
+        var definition =
+                "{\"kind\": \"x\", \"metadata\": {}, \"apiVersion\":"
+                        + " \"apiextensions.k8s.io/v1beta1\", \"spec\": {\"validation\": [%s0],"
+                        + " \"versions\": [%s{}]}}";
+
+        assertUnreadable(
+                PLAIN,
+                bytes(definition.formatted("0,".repeat(300_000), "{},".repeat(200_000))),
+                "too complex");
+        assertUnreadable(PLAIN, bytes("{\"a\":".repeat(100_000)), "invalid JSON");
+    }
+
+    @Test
     void namesWhyAValueIsUnreadable() {
         assertUnreadable(
                 PLAIN,

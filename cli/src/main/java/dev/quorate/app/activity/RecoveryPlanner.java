@@ -20,7 +20,6 @@ import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.TrustedSigners;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -266,9 +265,7 @@ final class RecoveryPlanner {
     }
 
     private RecoveryPlan plan(RestoreTarget target) throws IOException, InterruptedException {
-        var service =
-                new RestoreService(
-                        app, scope, new TrustedSigners.Known(scope.trustedKey().orElseThrow()));
+        var service = new RestoreService(app, scope);
         return switch (service.outline(target)) {
             case RestorePreview.Unreachable unreachable -> {
                 var nearest = unreachable.nearest();

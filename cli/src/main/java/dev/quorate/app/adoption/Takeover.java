@@ -78,6 +78,7 @@ record Takeover(
                         .max(Comparator.comparing(LineageManifest::openedAt)),
                 spec,
                 repository
+                        .trusting(earlier)
                         .catalog()
                         .latest(earlier)
                         .filter(backup -> backup.manifest().encryption().isPresent())

@@ -13,7 +13,8 @@ import java.util.Optional;
 
 /// Describes one backup.
 ///
-/// @param signer `own`, `other`, `none` or `forged`, relative to the trusted key
+/// @param signer `own`, `other`, `none` or `forged`, relative to the trusted key; `unverified` if
+///   no key is trusted
 /// @param source the catalog entry, for details that are not serialized
 public record BackupInfo(
         String id,
@@ -56,9 +57,9 @@ public record BackupInfo(
         var signer =
                 switch (backup.signatureStatus()) {
                     case SignatureStatus.Signed(var key) ->
-                            scope.trustedKey().filter(trusted -> trusted.accepts(key)).isPresent()
-                                    ? OWN
-                                    : "other";
+                            !scope.verified()
+                                    ? "unverified"
+                                    : scope.requireTrust().accepts(key) ? OWN : "other";
                     case SignatureStatus.Unsigned _ -> "none";
                     case SignatureStatus.Invalid _ -> "forged";
                 };

@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -33,24 +32,32 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /// The open backup repository of one cluster. The cluster may be running, destroyed, or present
 /// only in the store.
 ///
 /// @param cluster empty if the cluster is not in the state directory
-/// @param trustedKey the key that signatures are checked against: the cluster's own or, for an
-///   unknown cluster, the key in the store's `cluster.json`; empty if there is neither
+/// @param signer the key that signatures are checked against; empty if not even the store names one
+/// @param verified whether that key is from the state directory or the operator. Otherwise it is
+///   from the store, and anyone who can write there could have chosen it.
 /// @param identities the age identities that decrypt backups
 public record BackupScope(
         StoreAddress address,
         BackupStore store,
         BackupRepository repository,
         Optional<Cluster> cluster,
-        Optional<VerifyingKey> trustedKey,
+        Optional<VerifyingKey> signer,
+        boolean verified,
         StateDirectory stateDirectory,
         AgeIdentities identities)
         implements AutoCloseable {
+    /// The remedy for a key that is not trusted.
+    public static final String TRUST_REMEDY =
+            "run the same command with --trust FINGERPRINT  # from your copy of the runbook, or"
+                    + " from cluster adopt";
+
     /// Opens the repository of a cluster that must be in the state directory.
     ///
     /// @param store overrides the store in the spec
@@ -112,6 +119,7 @@ public record BackupScope(
                 opened.repository(),
                 Optional.of(cluster),
                 Optional.of(cluster.pki().signer().verifyingKey()),
+                true,
                 stateDirectory,
                 AgeIdentities.NONE);
     }
@@ -133,9 +141,10 @@ public record BackupScope(
         return new BackupScope(
                 address,
                 store,
-                signer.map(repository::trusting).orElse(repository),
+                repository,
                 Optional.empty(),
                 signer,
+                false,
                 stateDirectory,
                 AgeIdentities.NONE);
     }
@@ -171,9 +180,72 @@ public record BackupScope(
                 store,
                 repository.withIdentities(keys),
                 cluster,
-                trustedKey,
+                signer,
+                verified,
                 stateDirectory,
                 keys);
+    }
+
+    /// Returns a scope that trusts the keys with these fingerprints in place of the cluster's own,
+    /// or this scope if there are none. Closes this scope on failure.
+    ///
+    /// @throws OperatorException [Failure#WRONG_KEY] if none of the keys has signed anything in the
+    ///   repository
+    public BackupScope trusting(List<String> fingerprints) throws IOException {
+        if (fingerprints.isEmpty()) {
+            return this;
+        }
+        try {
+            var key =
+                    repository
+                            .successions()
+                            .trust(fingerprints)
+                            .orElseThrow(() ->
+                                    untrusted(
+                                            "nothing in the store is signed by "
+                                                    + String.join(" or ", fingerprints)));
+            return new BackupScope(
+                    address,
+                    store,
+                    repository.trusting(key),
+                    cluster,
+                    Optional.of(key),
+                    true,
+                    stateDirectory,
+                    identities);
+        } catch (IOException | RuntimeException failed) {
+            close();
+            throw failed;
+        }
+    }
+
+    /// Returns the key from the state directory or from the operator, never one from the store.
+    public Optional<VerifyingKey> trustedKey() {
+        return signer.filter(_ -> verified);
+    }
+
+    /// Returns the trusted key, for anything that hands out or changes data.
+    ///
+    /// @throws OperatorException [Failure#WRONG_KEY] if there is none
+    public VerifyingKey requireTrust() {
+        return trustedKey().orElseThrow(() -> untrusted("no signing key is trusted"));
+    }
+
+    private OperatorException untrusted(String cause) {
+        return new OperatorException(
+                Failure.WRONG_KEY,
+                ErrorCode.SIGNER_NOT_KNOWN,
+                "cannot use the backups of cluster %s: %s".formatted(name(), cause),
+                "Nothing was changed." + (verified ? "" : " " + claimedSigner()),
+                TRUST_REMEDY);
+    }
+
+    /// Describes the key that the store names, for an operator who has lost the fingerprint.
+    public String claimedSigner() {
+        return signer.map(key ->
+                        "The store names the key %s (unverified: anyone who can write to the store can change it)."
+                                .formatted(key.fingerprint()))
+                .orElse("The store names no key.");
     }
 
     public String name() {
@@ -204,7 +276,7 @@ public record BackupScope(
 
     /// Returns the backup with this ID or ID prefix; see [Catalog#find].
     public Backup find(String id) throws IOException {
-        return catalog().find(id, trustedKey);
+        return catalog().find(id, signer);
     }
 
     /// Returns the newest data that this manager wrote to the configured store. Nothing is known
@@ -215,26 +287,16 @@ public record BackupScope(
                 : HighWatermark.NONE;
     }
 
-    /// Opens the archive.
+    /// Returns the key that signatures are checked against, for results that may be unverified.
     ///
-    /// @throws OperatorException [Failure#WRONG_KEY] if there is no trusted key
-    public ChangeLog log() {
-        return log(
-                trustedKey.orElseThrow(() ->
-                        new OperatorException(
-                                Failure.WRONG_KEY,
-                                ErrorCode.NO_TRUSTED_SIGNER,
-                                "cannot read the archive: the store has no signing key for cluster "
-                                        + name(),
-                                "Nothing was changed.",
-                                "run the command on the machine that manages the cluster\n"
-                                        + "quorate backup list -c "
-                                        + name())));
+    /// @throws OperatorException [Failure#WRONG_KEY] if there is none
+    public VerifyingKey requireSigner() {
+        return signer.orElseGet(this::requireTrust);
     }
 
-    /// Opens the archive and trusts the given key.
-    public ChangeLog log(VerifyingKey key) {
-        var log = ChangeLog.open(store, name(), key).withIdentities(identities);
+    /// Opens the archive.
+    public ChangeLog log() {
+        var log = ChangeLog.open(store, name(), requireSigner()).withIdentities(identities);
         return cluster.isPresent() ? log.cachedIn(cluster.get().state()) : log;
     }
 
@@ -242,7 +304,7 @@ public record BackupScope(
     public KeyHistory history(TransferListener listener) throws IOException {
         var log = log();
         var catalog = log.catalog();
-        var signer = trustedKey.orElseThrow();
+        var key = requireSigner();
         return new KeyHistory(
                 repository,
                 log,
@@ -250,20 +312,21 @@ public record BackupScope(
                 Timeline.of(
                         catalog(),
                         catalog,
-                        repository.lineages(signer).manifests(),
-                        signer,
+                        repository.lineages(key).manifests(),
+                        key,
                         Instant.now()),
                 scratch(),
                 listener);
     }
 
     /// Returns the cluster's spec from the state directory, or else the one that was stored with
-    /// the last backup, if that is valid and signed by this key.
-    public Optional<ClusterSpec> spec(Optional<VerifyingKey> signer) throws IOException {
+    /// the last backup, if that is valid and signed by the trusted key. Anyone who can write to the
+    /// store could otherwise choose a new cluster's recipients.
+    public Optional<ClusterSpec> spec() throws IOException {
         if (cluster.isPresent()) {
             return Optional.of(cluster.get().spec());
         }
-        var written = signer.isPresent() ? repository.spec(signer.get()) : Optional.<String>empty();
+        var written = verified ? repository.spec(requireTrust()) : Optional.<String>empty();
         return written.isPresent()
                         && new SpecReader(stateDirectory.store())
                                         .readStored("cluster.json", written.get())
@@ -276,17 +339,6 @@ public record BackupScope(
     public ScratchDirectory scratch() throws IOException {
         return ScratchDirectory.at(
                 cluster.isPresent() ? cluster.get().state().scratch() : stateDirectory.scratch());
-    }
-
-    /// Reports the signing key if it comes from the store, which is not a trusted source.
-    public void reportUnverifiedSigner(ProgressListener progress) {
-        if (cluster.isEmpty()) {
-            progress.note(
-                    "Cluster %s is not in the state directory. Signing key according to the store: %s"
-                            .formatted(
-                                    name(),
-                                    trustedKey.map(VerifyingKey::fingerprint).orElse("none")));
-        }
     }
 
     @Override

@@ -4,6 +4,9 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
@@ -17,6 +20,7 @@ import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
 
@@ -122,7 +126,8 @@ public record BackupService(AppContext app, BackupScope scope) {
             BackupInfo backup, int depth, int top, ProgressListener progress)
             throws IOException, InterruptedException {
         var manifest = backup.source().manifest();
-        if (!scope.repository().decryptable(manifest)) {
+        requireSignedBy(scope.requireSigner(), backup);
+        if (manifest.encryption().isPresent() && !scope.identities().any()) {
             progress.note("The backup is encrypted. Use --identity FILE to show its contents.");
             return Optional.empty();
         }
@@ -141,15 +146,25 @@ public record BackupService(AppContext app, BackupScope scope) {
         }
     }
 
+    private void requireSignedBy(VerifyingKey key, BackupInfo backup) {
+        var problem = backup.source().signatureStatus().problem("backup " + backup.id(), key);
+        if (problem.isPresent()) {
+            throw new OperatorException(
+                    Failure.WRONG_KEY,
+                    ErrorCode.SIGNER_NOT_KNOWN,
+                    problem.get(),
+                    "Nothing was downloaded.",
+                    "quorate backup list -c %s  # shows the signer of each backup"
+                            .formatted(scope.name()));
+        }
+    }
+
     /// Writes a backup to a snapshot file, which appears only after it has been verified.
     public Exported export(String id, Path file, ProgressListener progress)
             throws IOException, InterruptedException {
+        var key = scope.requireTrust();
         var backup = find(id);
-        if (!backup.trusted()) {
-            progress.note(
-                    "warning: the backup is not signed by this cluster's key (signer: %s)"
-                            .formatted(backup.signer()));
-        }
+        requireSignedBy(key, backup);
         try (var transfer = progress.transfer()) {
             scope.repository().fetch(backup.source().manifest(), file, transfer);
         }
@@ -178,7 +193,7 @@ public record BackupService(AppContext app, BackupScope scope) {
         try (var _ = progress.task(READING)) {
             var log = scope.log().catalog();
             return WindowInfo.of(
-                    RecoveryWindow.of(scope.catalog(), log, scope.trustedKey().orElseThrow()), log);
+                    RecoveryWindow.of(scope.catalog(), log, scope.requireSigner()), log);
         }
     }
 }

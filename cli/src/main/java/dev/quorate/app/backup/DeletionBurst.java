@@ -1,5 +1,6 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.inspect.MassDeletion;
 import dev.quorate.backup.inspect.ShellText;
@@ -46,12 +47,15 @@ public record DeletionBurst(
                         : "quorate restore run -c %s --to-revision %s --as %s --local 1"
                                 .formatted(
                                         cluster, target, DnsLabel.withSuffix(cluster, "-before"));
+        var keys =
+                burst.deletions() == 1
+                        ? new KeyScope.Key(burst.prefix())
+                        : new KeyScope.Prefix(burst.prefix());
         var restoreKeys =
-                "quorate restore keys -c %s --%s %s --to-revision %s%s"
+                "quorate restore keys -c %s%s --to-revision %s%s"
                         .formatted(
                                 cluster,
-                                burst.deletions() == 1 ? "key" : "prefix",
-                                ShellText.quoted(prefix),
+                                ShellText.arguments(keys.option()),
                                 target,
                                 clusterExists ? " --into " + cluster : "");
         return new DeletionBurst(

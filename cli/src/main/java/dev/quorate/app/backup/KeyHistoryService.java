@@ -45,7 +45,7 @@ public record KeyHistoryService(BackupScope scope) {
             throws IOException, InterruptedException {
         var timeline = search(query.deletions(), detector, progress);
         var clusterExists = scope.clusterExists();
-        var onServers = scope.spec(scope.trustedKey()).filter(ClusterSpec::onServers).isPresent();
+        var onServers = scope.spec().filter(ClusterSpec::onServers).isPresent();
         var severalLineages = timeline.lineageHistories().size() > 1;
         return new Deletions(
                 detector.found().stream()

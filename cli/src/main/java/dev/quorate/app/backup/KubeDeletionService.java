@@ -2,9 +2,11 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
+import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.RevisionRange;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectKey;
@@ -77,7 +79,7 @@ public record KubeDeletionService(BackupScope scope) {
             var restore =
                     "quorate kube restore -c "
                             + scope.name()
-                            + selection.arguments()
+                            + ShellText.arguments(selection.arguments())
                             + target
                             + options;
             items.addFirst(
@@ -102,7 +104,7 @@ public record KubeDeletionService(BackupScope scope) {
         var objects = incident.objects();
         if (incident.wholeNamespace()) {
             return "namespace "
-                    + incident.selection().name()
+                    + Text.printable(incident.selection().name())
                     + (incident.terminating() ? " (terminating)" : "");
         }
         var resources =
@@ -113,6 +115,6 @@ public record KubeDeletionService(BackupScope scope) {
                         .collect(Collectors.joining(", "));
         return incident.selection().names(objects.getFirst())
                 ? objects.getFirst().text()
-                : resources + " in namespace " + incident.selection().name();
+                : Text.printable(resources + " in namespace " + incident.selection().name());
     }
 }

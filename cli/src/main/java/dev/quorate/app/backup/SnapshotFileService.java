@@ -271,9 +271,10 @@ public record SnapshotFileService(AppContext app) {
                     new BackupScope(
                             address,
                             store,
-                            repository,
+                            repository.trusting(signer.verifyingKey()),
                             Optional.empty(),
                             Optional.of(signer.verifyingKey()),
+                            true,
                             stateDirectory,
                             AgeIdentities.NONE),
                     directory);

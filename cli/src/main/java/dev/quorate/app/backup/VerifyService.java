@@ -5,9 +5,11 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.verify.BackupVerifier;
@@ -16,7 +18,6 @@ import dev.quorate.backup.verify.RepositoryProblem;
 import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.certs.VerifyingKey;
 
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +64,10 @@ public record VerifyService(AppContext app, BackupScope scope) {
             var backup =
                     id != null
                             ? scope.find(id)
-                            : scope.catalog().newest(trusted()).orElseThrow(this::noBackup);
+                            : scope.catalog()
+                                    .newest(scope.requireSigner())
+                                    .orElseThrow(this::noBackup);
+            requireAnyDecryptable(List.of(backup));
             return result(check.one(backup, level));
         }
     }
@@ -72,6 +76,23 @@ public record VerifyService(AppContext app, BackupScope scope) {
     public Result verifyRepository(int percent, VerificationLevel level, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var transfer = progress.transfer()) {
+            if (scope.identities().any()) {
+                var key = scope.requireSigner();
+                requireAnyDecryptable(
+                        scope.catalog().backups().stream()
+                                .filter(backup -> backup.signatureStatus().isSignedBy(key))
+                                .toList());
+                var log = scope.log();
+                long closed =
+                        log.catalog().segments().stream()
+                                .filter(entry -> !log.decryptable(entry))
+                                .count();
+                if (closed > 0) {
+                    progress.note(
+                            "warning: the given identities do not open %s, so only checksums and signatures are checked there"
+                                    .formatted(Text.count(closed, "segment")));
+                }
+            }
             var report = check(progress, transfer).run(percent, level);
             // An empty repository must not pass verification.
             if (report.ok() && report.verdicts().isEmpty() && report.segments() == 0) {
@@ -81,9 +102,18 @@ public record VerifyService(AppContext app, BackupScope scope) {
         }
     }
 
+    /// Identities that open some backups are a change of keys, and those that open none a mistake.
+    private void requireAnyDecryptable(List<Backup> backups) {
+        var manifests = backups.stream().map(Backup::manifest).toList();
+        if (scope.identities().any()
+                && manifests.stream().noneMatch(scope.repository()::decryptable)) {
+            manifests.reversed().forEach(scope.repository()::requireDecryptable);
+        }
+    }
+
     private RepositoryCheck check(ProgressListener progress, TransferListener transfer)
             throws IOException {
-        var trusted = trusted();
+        var trusted = scope.requireSigner();
         var cluster = scope.cluster();
         // Results are signed and saved only by a user who can write to the state directory. The
         // daemon could not read files that another user leaves in a directory store.
@@ -109,19 +139,6 @@ public record VerifyService(AppContext app, BackupScope scope) {
                 transfer);
     }
 
-    private VerifyingKey trusted() {
-        return scope.trustedKey()
-                .orElseThrow(() ->
-                        new OperatorException(
-                                Failure.WRONG_KEY,
-                                ErrorCode.NO_SIGNER,
-                                "cannot verify: %s has no signing key for cluster %s"
-                                        .formatted(scope.address(), scope.name()),
-                                "Nothing was changed.",
-                                "quorate backup list -c %s  # shows the signer of each backup"
-                                        .formatted(scope.name())));
-    }
-
     private OperatorException noBackup() {
         return new OperatorException(
                 Failure.NOT_FOUND,
@@ -131,7 +148,7 @@ public record VerifyService(AppContext app, BackupScope scope) {
                 "quorate backup now -c " + scope.name());
     }
 
-    private static Result result(VerificationReport report) {
+    private Result result(VerificationReport report) {
         var items =
                 new ArrayList<>(
                         report.verdicts().stream().map(verdict -> item(verdict, report)).toList());
@@ -148,7 +165,7 @@ public record VerifyService(AppContext app, BackupScope scope) {
                 report);
     }
 
-    private static Item item(BackupVerifier.Verdict verdict, VerificationReport report) {
+    private Item item(BackupVerifier.Verdict verdict, VerificationReport report) {
         var id = verdict.backup().id().toString();
         var lost =
                 report.problems().stream()
@@ -158,8 +175,11 @@ public record VerifyService(AppContext app, BackupScope scope) {
         return new Item(
                 id,
                 verdict.level().text(),
-                verdict.ok(),
-                verdict.problem(),
+                verdict.ok() && scope.verified(),
+                verdict.problem()
+                        .or(() ->
+                                Optional.of("unverified: no signing key is trusted")
+                                        .filter(_ -> !scope.verified())),
                 verdict.ok() ? List.of() : List.of(id),
                 Revisions.of(lost),
                 verdict.note());

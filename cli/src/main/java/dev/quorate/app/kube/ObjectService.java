@@ -253,20 +253,13 @@ public record ObjectService(
         var builtIn = found.stream().filter(key -> key.group().isEmpty()).toList();
         var keys = (builtIn.isEmpty() ? found : builtIn).stream().sorted(ORDER).toList();
         if (keys.isEmpty()) {
-            var namespace =
-                    filter.namespace().isEmpty()
-                            ? ""
-                            : " -n " + ShellText.quoted(filter.namespace());
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.NO_SUCH_OBJECT,
                     filter.text() + " does not exist at this point",
                     "Nothing was changed.",
-                    "quorate kube history %s%s%s  # shows when it existed"
-                            .formatted(
-                                    ShellText.quoted(filter.kind() + "/" + filter.name()),
-                                    namespace,
-                                    sourceOptions));
+                    "quorate kube history%s%s  # shows when it existed"
+                            .formatted(ShellText.arguments(filter.arguments()), sourceOptions));
         }
         if (keys.size() > 1) {
             throw new OperatorException(

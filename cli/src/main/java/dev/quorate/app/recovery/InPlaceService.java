@@ -29,7 +29,6 @@ import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.Closeable;
@@ -40,7 +39,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /// Plans the replacement of a cluster's data. The cluster keeps its name, CAs and repository.
@@ -54,18 +52,25 @@ public final class InPlaceService implements Closeable {
     /// The options that all three commands share.
     ///
     /// @param store overrides the store to restore from
+    /// @param trust the fingerprints to trust in place of the cluster's key
     /// @param skipUnreachable whether the operator has accepted hosts that cannot be fenced
     /// @param specFile a spec with other hosts or addresses
     /// @param command the command line after `quorate`
     public record Options(
             Optional<StoreAddress> store,
             AgeIdentities identities,
-            Function<BackupScope, TrustedSigners> trust,
+            List<String> trust,
             boolean skipUnreachable,
             Optional<Path> specFile,
             String command,
             Caller caller,
-            Timeouts timeouts) {}
+            Timeouts timeouts) {
+        BackupScope openBackups(AppContext app, String name) throws IOException {
+            return BackupScope.openForReading(app, name, store)
+                    .withIdentities(identities)
+                    .trusting(trust);
+        }
+    }
 
     /// The inputs of a replacement that has not begun.
     ///
@@ -222,17 +227,11 @@ public final class InPlaceService implements Closeable {
         if (target instanceof RestoreTarget.File(var file)) {
             var staged = new SnapshotFileService(app).stage(file, cluster.progress());
             resources.push(staged::close);
-            service =
-                    new RestoreService(
-                            app,
-                            staged.scope(),
-                            new TrustedSigners.Known(staged.scope().trustedKey().orElseThrow()));
+            service = new RestoreService(app, staged.scope());
         } else {
-            var scope =
-                    BackupScope.openForReading(app, name, options.store())
-                            .withIdentities(options.identities());
+            var scope = options.openBackups(app, name);
             resources.push(scope::close);
-            service = new RestoreService(app, scope, options.trust().apply(scope));
+            service = new RestoreService(app, scope);
         }
         long highest =
                 Math.max(seen, RelatedClusters.of(app.stateDirectory(), name).highestRevision());

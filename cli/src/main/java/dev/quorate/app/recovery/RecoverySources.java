@@ -197,7 +197,9 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
     /// @param members the lineage of the members' data, if any was readable
     private RecoverySource backups(Optional<StoreAddress> store, Optional<LineageId> members)
             throws IOException {
-        try (var scope = BackupScope.openForReading(cluster.app(), cluster.handle().name(), store);
+        try (var scope =
+                        BackupScope.openForReading(cluster.app(), cluster.handle().name(), store)
+                                .trusting(cluster.options().trust());
                 var _ = cluster.progress().task("Reading the backup store")) {
             var key = scope.trustedKey().orElseThrow();
             var location = scope.address().toString();

@@ -199,9 +199,7 @@ final class Survivors implements Closeable {
     }
 
     private BackupScope openBackups() throws IOException {
-        return BackupScope.openForReading(
-                        cluster.app(), cluster.handle().name(), cluster.options().store())
-                .withIdentities(cluster.options().identities());
+        return cluster.options().openBackups(cluster.app(), cluster.handle().name());
     }
 
     private Copy copy(DataDirectory directory) {

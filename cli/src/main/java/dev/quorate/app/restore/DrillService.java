@@ -18,7 +18,6 @@ import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -40,8 +39,7 @@ public record DrillService(AppContext app, BackupScope scope) {
     /// Plans a drill of a cluster in the state directory.
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
-        var trust = new TrustedSigners.Known(scope.trustedKey().orElseThrow());
-        var sources = RestoreSources.of(scope, trust, app.clock(), progress);
+        var sources = RestoreSources.of(scope, app.clock(), progress);
         var point = sources.resolve(target).orThrow();
         var options =
                 new RebuildOptions(
@@ -148,13 +146,13 @@ public record DrillService(AppContext app, BackupScope scope) {
     }
 
     /// Returns up to `limit` of the most recent drills.
-    public DrillResult.History history(int limit, ProgressListener progress) throws IOException {
-        scope.reportUnverifiedSigner(progress);
+    public DrillResult.History history(int limit) throws IOException {
+
         var drills =
-                scope.trustedKey().isEmpty()
+                scope.signer().isEmpty()
                         ? List.<DrillRecord>of()
                         : DrillRecords.open(scope.store(), scope.name())
-                                .newest(scope.trustedKey().get(), limit);
+                                .newest(scope.signer().get(), limit);
         var now = app.clock().instant();
         return new DrillResult.History(
                 drills.stream().map(DrillResult::of).toList(),

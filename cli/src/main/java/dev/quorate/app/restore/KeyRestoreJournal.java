@@ -88,6 +88,11 @@ public record KeyRestoreJournal(
     /// lineage may reach the same revision later.
     private String commandPrefix(String into) {
         return "restore keys -c %s %s --to-revision %s@%d --into %s --on-conflict "
-                .formatted(source, keys.option(), lineage, revision, into);
+                .formatted(
+                        source,
+                        ShellText.arguments(keys.option()).strip(),
+                        lineage,
+                        revision,
+                        into);
     }
 }

@@ -27,7 +27,6 @@ import dev.quorate.restore.keys.OnConflict;
 import dev.quorate.restore.kubernetes.ObjectSelection;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.StagedInputs;
 
@@ -41,7 +40,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Reads keys as of a point in time, and exports them or writes them into a running cluster.
-public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigners trust) {
+public record KeyRestoreService(AppContext app, BackupScope scope) {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     /// The selected keys. Closing removes the downloaded files.
@@ -113,7 +112,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
             Optional<ObjectDecoder> decoder,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, trust, app.clock(), progress);
+        var sources = RestoreSources.of(scope, app.clock(), progress);
         var point = sources.resolve(target, decoder).orThrow();
         try (var transfer = progress.transfer()) {
             var inputs = sources.fetch(point, transfer);
@@ -233,7 +232,9 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
                                                 : ObjectSelection.ofNamespace(object.namespace()))
                                 .map(objects ->
                                         "kube restore -c %s%s"
-                                                .formatted(scope.name(), objects.arguments()))
+                                                .formatted(
+                                                        scope.name(),
+                                                        ShellText.arguments(objects.arguments())))
                                 // The kube commands do not know this key, so only the whole cluster
                                 // is safe.
                                 .orElse("restore plan -c " + scope.name());

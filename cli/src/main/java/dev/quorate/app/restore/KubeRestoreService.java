@@ -23,15 +23,13 @@ import dev.quorate.restore.kubernetes.ObjectRestorer;
 import dev.quorate.restore.kubernetes.ObjectSelection;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.TrustedSigners;
 
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
 /// Re-creates deleted Kubernetes objects from the backups, through an API server.
-public record KubeRestoreService(
-        AppContext app, BackupScope scope, TrustedSigners trust, EncryptionConfig encryption) {
+public record KubeRestoreService(AppContext app, BackupScope scope, EncryptionConfig encryption) {
     /// The planned or actual outcome of a restore.
     ///
     /// @param sameCluster whether the server is known to belong to the cluster that was backed up
@@ -94,7 +92,7 @@ public record KubeRestoreService(
             var wanted = target.isPresent() ? target.get() : beforeDeletion(selection, progress);
             var decoder = new ObjectDecoder(encryption);
             try (var keys =
-                    new KeyRestoreService(app, scope, trust)
+                    new KeyRestoreService(app, scope)
                             .select(wanted, KeyScope.all(), Optional.of(decoder), progress)) {
                 var contents = selection.read(keys.keys(), decoder);
                 if (contents.entries().isEmpty()) {
@@ -174,7 +172,7 @@ public record KubeRestoreService(
                 "kube restore -c %s%s --to-revision %s@%d%s"
                         .formatted(
                                 scope.name(),
-                                plan.selection().arguments(),
+                                ShellText.arguments(plan.selection().arguments()),
                                 plan.point().lineage(),
                                 plan.point().revision(),
                                 ShellText.arguments(options));

@@ -28,7 +28,6 @@ import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.ContentSummary;
 
 import java.io.IOException;
@@ -39,7 +38,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// Restores a point in time into a new cluster or a snapshot file.
-public record RestoreService(AppContext app, BackupScope scope, TrustedSigners trust) {
+public record RestoreService(AppContext app, BackupScope scope) {
     /// A restore that has passed its checks and is ready to be applied.
     ///
     /// @param resumed whether an interrupted restore has already run steps with this spec
@@ -51,7 +50,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
     public RestorePreview preview(
             RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, trust, app.clock(), progress);
+        var sources = RestoreSources.of(scope, app.clock(), progress);
         var resolution = sources.resolve(request.target());
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(request.target(), unreachable);
@@ -67,7 +66,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         var chain = point.chain();
         var skipped =
                 InspectionSkipped.of(
-                        scope.repository().decryptable(chain.base().manifest()),
+                        chain.base().manifest().encryption().isEmpty() || scope.identities().any(),
                         chain.storedBytes(),
                         inspect);
         if (skipped.isPresent()) {
@@ -86,7 +85,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
     /// Like [#preview], but has no destination and never downloads a snapshot to summarize it.
     public RestorePreview outline(RestoreTarget target) throws IOException, InterruptedException {
         var request = new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
-        var sources = RestoreSources.of(scope, trust, app.clock(), ProgressListener.NONE);
+        var sources = RestoreSources.of(scope, app.clock(), ProgressListener.NONE);
         var resolution = sources.resolve(target);
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(target, unreachable);
@@ -127,7 +126,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
     /// @param lockTimeout how long to wait for another command that is creating the same cluster
     public Plan plan(RestoreRequest request, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, trust, app.clock(), progress);
+        var sources = RestoreSources.of(scope, app.clock(), progress);
         return switch (request.destination()) {
             case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
             case ToFile(var file) -> planFile(request, sources, file);

@@ -2,7 +2,6 @@ package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.LineageManifest;
@@ -14,7 +13,6 @@ import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.log.ChangeLog;
-import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -35,7 +33,6 @@ import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.SnapshotHistorySearch;
 import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
-import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.StagedInputs;
 
@@ -56,7 +53,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
 
     private final BackupScope scope;
     private final RestorableCatalog catalog;
-    private final Optional<ChangeLog> log;
+    private final ChangeLog log;
     private final Optional<LiveRevision> live;
 
     /// Why newer backups may have a signer that is not trusted.
@@ -67,7 +64,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
     private RestoreSources(
             BackupScope scope,
             RestorableCatalog catalog,
-            Optional<ChangeLog> log,
+            ChangeLog log,
             Optional<LiveRevision> live,
             Optional<String> replaced) {
         this.replaced = replaced;
@@ -77,43 +74,33 @@ public final class RestoreSources implements SnapshotHistorySearch {
         this.live = live;
     }
 
-    static RestoreSources of(
-            BackupScope scope, TrustedSigners trust, InstantSource clock, ProgressListener progress)
+    static RestoreSources of(BackupScope scope, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
-        if (!(trust instanceof TrustedSigners.Known)) {
-            scope.reportUnverifiedSigner(progress);
-        }
         try (var _ = progress.task("Reading the backup store and the cluster")) {
-            return read(scope, trust, clock, progress);
+            return read(scope, clock, progress);
         }
     }
 
     private static RestoreSources read(
-            BackupScope scope, TrustedSigners trust, InstantSource clock, ProgressListener progress)
+            BackupScope scope, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
         // Read before the backup store, because a running archiver advances it.
         var highest = scope.highWatermark();
         var repository = scope.repository();
-        var key = trust.key(repository);
-        var backups = key.map(repository::trusting).orElse(repository).catalog();
-        var replaced =
-                key.isPresent()
-                        ? repository.successions().replacement(key.get()).map(Replacement::text)
-                        : Optional.<String>empty();
+        var key = scope.requireTrust();
+        var backups = repository.catalog();
+        var replaced = repository.successions().replacement(key).map(Replacement::text);
         replaced.ifPresent(text ->
                 progress.note(
                         "warning: %s; to use its newer backups, pass the fingerprint that it printed with --trust"
                                 .formatted(text)));
-        var log = key.map(scope::log);
-        var segments =
-                log.isPresent()
-                        ? log.get().catalog()
-                        : new LogCatalog(scope.name(), List.of(), List.of(), List.of());
+        var log = scope.log();
+        var segments = log.catalog();
         var live = live(scope, clock);
         return new RestoreSources(
                 scope,
                 new RestorableCatalog(
-                        backups, segments, key, highest, pendingSegments(scope, live)),
+                        backups, segments, Optional.of(key), highest, pendingSegments(scope, live)),
                 log,
                 live,
                 replaced);
@@ -158,10 +145,8 @@ public final class RestoreSources implements SnapshotHistorySearch {
                 RelatedClusters.of(scope.stateDirectory(), scope.name()).highestRevision());
     }
 
-    /// Returns the spec of the source cluster. Anyone who can write to the store could choose the
-    /// new cluster's recipients, so a spec from there needs the key that the operator trusts.
     Optional<ClusterSpec> spec() throws IOException {
-        return scope.spec(catalog.trusted());
+        return scope.spec();
     }
 
     /// Resolves a target. The deletion of a Kubernetes object begins before its key is removed.
@@ -213,12 +198,11 @@ public final class RestoreSources implements SnapshotHistorySearch {
 
     /// Returns the source for a target. A named backup gets no fallback, because another backup may
     /// have different users and roles.
-    ///
-    /// @throws OperatorException if no signing key is trusted
+
     public RestoreSource source(RestoreTarget target) {
         return new RestoreSource(
                 scope.repository(),
-                log.orElseGet(scope::log),
+                log,
                 catalog.log(),
                 target instanceof RestoreTarget.Snapshot ? Optional.empty() : Optional.of(catalog));
     }
@@ -241,14 +225,12 @@ public final class RestoreSources implements SnapshotHistorySearch {
     }
 
     private LogCursor openLog(LineageId lineage, long after) throws IOException {
-        return log.orElseThrow().read(catalog.log(), lineage, after, scratch());
+        return log.read(catalog.log(), lineage, after, scratch());
     }
 
     @Override
     public List<LineageManifest> origins() throws IOException {
-        return catalog.trusted().isPresent()
-                ? scope.repository().lineages(catalog.trusted().get()).manifests()
-                : List.of();
+        return scope.repository().lineages(scope.requireTrust()).manifests();
     }
 
     @Override

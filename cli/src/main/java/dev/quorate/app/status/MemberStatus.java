@@ -7,6 +7,7 @@ import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 
 import java.time.Duration;
@@ -181,7 +182,7 @@ public record MemberStatus(
 
     /// Returns the name, or the ID if the member has no name yet.
     public String label() {
-        return name.isEmpty() ? id : name;
+        return Membership.label(name, id);
     }
 
     public boolean responded() {

@@ -53,10 +53,10 @@ public final class BackupExportCommand extends RepositoryCommand {
                     "Nothing was changed.",
                     "choose another path for --to-file");
         }
-        try (var scope = openForReading().withIdentities(identity.identities())) {
+        try (var scope = openTrusted().withIdentities(identity.identities())) {
             var exported = new BackupService(app(), scope).export(id, target, terminal());
             terminal().print(exported, output.format, this::print);
-            return exported.backup().trusted() ? ExitCode.DONE : ExitCode.WARNINGS;
+            return ExitCode.DONE;
         }
     }
 

@@ -74,6 +74,7 @@ public final class BackupFindCommand extends RepositoryCommand {
             var detector = new MassDeletionDetector(quietPeriod, deletionsMin, limit, List.of());
             var options =
                     ShellText.arguments(store.arguments())
+                            + ShellText.arguments(trust.arguments(scope))
                             + ShellText.arguments(identity.arguments());
             var found =
                     new KeyHistoryService(scope).findDeletions(query, detector, options, terminal);

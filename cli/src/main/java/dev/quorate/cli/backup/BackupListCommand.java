@@ -55,10 +55,12 @@ public final class BackupListCommand extends RepositoryCommand {
                             && e.code() != ErrorCode.AMBIGUOUS_CLUSTER)) {
                 throw e;
             }
+            var clusters = StoredCluster.in(address.get());
+            if (!clusters.isEmpty()) {
+                markUnverified("signatures are checked only for one cluster at a time.");
+            }
             terminal.print(
-                    new Items<>(StoredCluster.in(address.get())),
-                    output.format,
-                    found -> printClusters(found.items()));
+                    new Items<>(clusters), output.format, found -> printClusters(found.items()));
             return ExitCode.DONE;
         }
     }

@@ -70,7 +70,7 @@ public final class BackupShowCommand extends RepositoryCommand {
                     new BackupService.Details(backup, contents),
                     output.format,
                     this::printContents);
-            return ExitCode.DONE;
+            return backup.trusted() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
 

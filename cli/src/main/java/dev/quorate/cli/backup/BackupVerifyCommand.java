@@ -101,12 +101,16 @@ public final class BackupVerifyCommand extends RepositoryCommand {
                             ? service.verifyRepository(
                                     share == null ? ALL_PERCENT : share, requested, terminal())
                             : service.verifyBackup(id, requested, terminal());
-            terminal().print(result, output.format, _ -> print(result, scope.name()));
+            terminal()
+                    .print(
+                            result,
+                            output.format,
+                            _ -> print(result, scope.name(), scope.verified()));
             return result.report().ok() ? ExitCode.DONE : Failure.MISMATCH.exitCode();
         }
     }
 
-    private void print(VerifyService.Result result, String cluster) {
+    private void print(VerifyService.Result result, String cluster, boolean verified) {
         var terminal = terminal();
         var report = result.report();
         var table = new Table("ID", "REVISION", "LEVEL", "RESULT");
@@ -116,7 +120,7 @@ public final class BackupVerifyCommand extends RepositoryCommand {
                     verdict.backup().id().toString(),
                     Long.toString(verdict.backup().manifest().revision()),
                     verdict.level().text(),
-                    verdict.ok() ? "ok" : failure);
+                    !verdict.ok() ? failure : verified ? "ok" : "unverified");
         }
         terminal.data(table, "No backups were checked.");
         if (all || share != null) {

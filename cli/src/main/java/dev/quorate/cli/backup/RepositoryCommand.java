@@ -5,6 +5,7 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TrustOption;
 
 import picocli.CommandLine.Mixin;
 
@@ -16,18 +17,28 @@ abstract class RepositoryCommand extends BaseCommand {
 
     @Mixin ClusterOption option;
     @Mixin StoreOptions store;
+    @Mixin TrustOption trust;
     @Mixin OutputOptions output;
 
     /// Opens the repository of any cluster, including one that exists only in the store.
     final BackupScope openForReading() throws IOException {
-        var scope =
-                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()));
-        scope.reportUnverifiedSigner(terminal());
+        var scope = openTrusted();
+        markIfUnverified(scope);
         return scope;
+    }
+
+    /// Opens the repository for a service that refuses to work without a trusted key.
+    final BackupScope openTrusted() throws IOException {
+        return trust.open(app(), option.name, store.address(spec.commandLine()));
     }
 
     /// Opens the repository of a cluster in the state directory.
     final BackupScope openForWriting() throws IOException {
+        if (!trust.fingerprints().isEmpty()) {
+            throw usageError(
+                    "--trust cannot be used here: a command that changes the store trusts only the"
+                            + " cluster's own key");
+        }
         return BackupScope.openForWriting(
                 app(), option.required(), store.address(spec.commandLine()));
     }

@@ -2,7 +2,9 @@ package dev.quorate.cli.command;
 
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.EscrowService;
+import dev.quorate.backup.inspect.KeyText;
 
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +13,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 
@@ -22,6 +25,7 @@ public abstract class BaseCommand implements Callable<Integer> {
 
     private @Nullable Environment environment;
     private @Nullable AppContext app;
+    private boolean unverified;
 
     /// Sets the environment. The command tree calls this before the command runs.
     public final BaseCommand in(Environment environment) {
@@ -60,6 +64,37 @@ public abstract class BaseCommand implements Callable<Integer> {
                     .ifPresent(state -> new EscrowService(state, clock).updateAll(terminal()));
         } finally {
             app.close();
+        }
+    }
+
+    /// Warns if only the store attests to the signing key. The result then says so, and success
+    /// exits with code 3.
+    protected final void markIfUnverified(BackupScope scope) {
+        if (!scope.verified()) {
+            markUnverified(
+                    "no signing key is trusted for cluster %s. %s"
+                            .formatted(scope.name(), scope.claimedSigner()));
+            terminal().next(BackupScope.TRUST_REMEDY);
+        }
+    }
+
+    /// @param cause completes "because", with its final period
+    protected final void markUnverified(String cause) {
+        unverified = true;
+        terminal().note("warning: the result is unverified, because " + cause);
+    }
+
+    /// Returns whether the result rests on a signing key that only the store attests to.
+    public final boolean unverified() {
+        return unverified;
+    }
+
+    /// Returns an object's name, in which `\xNN` stands for a byte.
+    protected final String unescaped(String name) {
+        try {
+            return new String(KeyText.parse(name), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException invalid) {
+            throw usageError(String.valueOf(invalid.getMessage()));
         }
     }
 

@@ -20,7 +20,15 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
     private static final Pattern REPEAT =
             Pattern.compile("(?m)^run the same command with (sudo|(--\\S+).*?)(?=$|  #)");
 
+    /// Matches a command that reads a given store and names no key, up to its comment.
+    private static final Pattern READS_STORE =
+            Pattern.compile(
+                    "(?m)^(?:next:)? *quorate (?:restore|kube|dr status|backup"
+                            + " (?:list|show|log|find|window|verify|export|archive))(?=.* -c )(?=.*"
+                            + " --store )(?!.* --trust[ =]).*?(?=$|  #)");
+
     private static final String IDENTITY = "--identity";
+    private static final String TRUST = "--trust";
 
     /// Returns the quoted arguments without the options that answer or suppress a prompt. A
     /// suggested command may run much later, when its plan has changed, so it must ask again.
@@ -52,16 +60,27 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
 
     /// Returns the remedy with commands that run as printed.
     String complete(String remedy) {
-        var given = commandLine.getParseResult().matchedOption(IDENTITY);
-        var identities =
-                (given == null ? List.<String>of() : given.originalStringValues())
-                        .stream().flatMap(file -> List.of(IDENTITY, file).stream()).toList();
+        var identities = given(IDENTITY);
         var completed =
                 identities.isEmpty()
                         ? RestoreSuggestion.withIdentity(remedy, this::encrypted)
                         : RestoreSuggestion.withIdentity(remedy, ShellText.arguments(identities));
+        var trust =
+                commandLine.getCommand() instanceof BaseCommand command && command.unverified()
+                        ? List.of(TRUST, "FINGERPRINT")
+                        : given(TRUST);
+        completed =
+                READS_STORE
+                        .matcher(completed)
+                        .replaceAll("$0" + Matcher.quoteReplacement(ShellText.arguments(trust)));
         return REPEAT.matcher(completed)
                 .replaceAll(phrase -> Matcher.quoteReplacement(repeat(phrase)));
+    }
+
+    private List<String> given(String option) {
+        var given = commandLine.getParseResult().matchedOption(option);
+        return (given == null ? List.<String>of() : given.originalStringValues())
+                .stream().flatMap(value -> List.of(option, value).stream()).toList();
     }
 
     private String repeat(MatchResult phrase) {
@@ -74,7 +93,9 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
                 ? "quorate " + arguments()
                 : "quorate %s %s"
                         .formatted(
-                                option.equals(IDENTITY) ? argumentsWithout(IDENTITY) : arguments(),
+                                option.equals(IDENTITY) || option.equals(TRUST)
+                                        ? argumentsWithout(option)
+                                        : arguments(),
                                 phrase.group(1));
     }
 

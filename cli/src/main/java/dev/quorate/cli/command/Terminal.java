@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.ResultJson;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.output.DocumentStream;
 import dev.quorate.cli.output.Documents;
@@ -18,6 +19,8 @@ import dev.quorate.manager.spec.codec.SpecDiff;
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;
+
+import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -58,7 +61,14 @@ public final class Terminal implements ProgressListener {
 
     /// Prints a result record as JSON or YAML.
     public void data(Object result, Format format) {
-        data(format == Format.YAML ? Documents.yaml(result) : Documents.json(result));
+        var marked = marked(result);
+        data(format == Format.YAML ? Documents.yaml(marked) : Documents.json(marked));
+    }
+
+    private Object marked(Object result) {
+        return commandLine.getCommand() instanceof BaseCommand command && command.unverified()
+                ? ResultJson.mapper().<ObjectNode>valueToTree(result).put("trust", "unverified")
+                : result;
     }
 
     /// Prints a result record as JSON or YAML if the format asks for that, and otherwise as text.
@@ -81,7 +91,7 @@ public final class Terminal implements ProgressListener {
 
     /// Starts a JSON or YAML list that may be too large to keep in memory.
     public DocumentStream items(Format format) {
-        return new DocumentStream(out, format);
+        return new DocumentStream(out, format, this::marked);
     }
 
     /// Starts a table that may be too large to keep in memory.
@@ -118,7 +128,11 @@ public final class Terminal implements ProgressListener {
 
     /// Prints a remedy, which may have several lines, on standard error.
     public void next(String remedy) {
-        note("next:  " + remedy.replace("\n", "\n       "));
+        note(
+                "next:  "
+                        + new CommandSuggester(commandLine, environment)
+                                .complete(remedy)
+                                .replace("\n", "\n       "));
     }
 
     @Override

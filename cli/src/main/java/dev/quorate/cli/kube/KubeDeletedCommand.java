@@ -1,7 +1,6 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.KubeDeletionService;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.backup.inspect.HistoryQuery;
@@ -13,6 +12,7 @@ import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TargetOptions;
+import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
@@ -49,6 +49,7 @@ public final class KubeDeletedCommand extends BaseCommand {
     @Mixin private ClusterOption option;
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
+    @Mixin private TrustOption trust;
     @Mixin private EncryptionOption encryption;
     @Mixin private OutputOptions output;
 
@@ -63,11 +64,12 @@ public final class KubeDeletedCommand extends BaseCommand {
         var query = HistoryQuery.of(KeyScope.all()).times(start, Instant.MAX);
         var terminal = terminal();
         try (var scope =
-                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
+                trust.open(app(), option.name, store.address(spec.commandLine()))
                         .withIdentities(identity.identities())) {
-            scope.reportUnverifiedSigner(terminal);
+            markIfUnverified(scope);
             var options =
                     ShellText.arguments(store.arguments())
+                            + ShellText.arguments(trust.arguments(scope))
                             + ShellText.arguments(identity.arguments())
                             + ShellText.arguments(encryption.arguments());
             var found =

@@ -2,7 +2,6 @@ package dev.quorate.cli.kube;
 
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.TargetOptions;
-import dev.quorate.cli.option.TrustOption;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import org.jspecify.annotations.Nullable;
@@ -46,7 +45,7 @@ public final class KubeDiffCommand extends ObjectCommand {
     private @Nullable End end;
 
     @Mixin private FieldOptions fields;
-    @Mixin private TrustOption trust;
+
     @Mixin private OutputOptions output;
 
     static final class Start {
@@ -90,9 +89,8 @@ public final class KubeDiffCommand extends ObjectCommand {
         var report =
                 withKeys(
                         start(),
-                        trust,
                         "From",
-                        from -> withKeys(later, trust, "To", to -> service.diff(from, to)));
+                        from -> withKeys(later, "To", to -> service.diff(from, to)));
         terminal()
                 .print(
                         report,

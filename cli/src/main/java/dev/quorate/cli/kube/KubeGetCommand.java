@@ -1,6 +1,5 @@
 package dev.quorate.cli.kube;
 
-import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.Format;
 
@@ -43,7 +42,6 @@ public final class KubeGetCommand extends ObjectCommand {
     private Format format = Format.YAML;
 
     @Mixin private FieldOptions fields;
-    @Mixin private TrustOption trust;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -52,11 +50,8 @@ public final class KubeGetCommand extends ObjectCommand {
         }
         var service = service(requireName(object), fields.presenter());
         var report =
-                withKeys(
-                        target(target),
-                        trust,
-                        "Object as of",
-                        keys -> service.get(keys, terminal()));
+                withKeys(target(target), "Object as of", keys -> service.get(keys, terminal()));
+
         for (var manifest : report.items()) {
             terminal()
                     .data(

@@ -54,10 +54,12 @@ public final class KubeHistoryCommand extends ObjectCommand {
         var report =
                 withScope(
                         file,
-                        scope ->
-                                file == null
-                                        ? service.history(scope, query, terminal())
-                                        : service.historyOfFile(scope, query, terminal()));
+                        scope -> {
+                            markIfUnverified(scope);
+                            return file == null
+                                    ? service.history(scope, query, terminal())
+                                    : service.historyOfFile(scope, query, terminal());
+                        });
         terminal()
                 .print(
                         report,

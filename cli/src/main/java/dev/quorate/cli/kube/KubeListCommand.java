@@ -3,7 +3,6 @@ package dev.quorate.cli.kube;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.Table;
 
 import org.jspecify.annotations.Nullable;
@@ -46,16 +45,13 @@ public final class KubeListCommand extends ObjectCommand {
     @ArgGroup(exclusive = true, multiplicity = "0..1")
     private @Nullable Target target;
 
-    @Mixin private TrustOption trust;
     @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var labels = labels();
         var service = service(kind, new ObjectPresenter(false, false));
-        var report =
-                withKeys(
-                        target(target), trust, "Objects as of", keys -> service.list(keys, labels));
+        var report = withKeys(target(target), "Objects as of", keys -> service.list(keys, labels));
         terminal()
                 .print(
                         report,

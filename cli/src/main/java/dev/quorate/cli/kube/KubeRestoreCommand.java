@@ -1,7 +1,6 @@
 package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.KubeRestoreService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -105,11 +104,9 @@ public final class KubeRestoreCommand extends BaseCommand {
                                         spec.commandLine()));
         var terminal = terminal();
         try (var scope =
-                BackupScope.openForReading(
-                                app(), option.required(), store.address(spec.commandLine()))
+                trust.open(app(), option.required(), store.address(spec.commandLine()))
                         .withIdentities(identity.identities())) {
-            var service =
-                    new KubeRestoreService(app(), scope, trust.of(scope), encryption.config());
+            var service = new KubeRestoreService(app(), scope, encryption.config());
             var config = Kubeconfig.read(kubeconfig(), Optional.ofNullable(context));
             try (var plan = service.plan(selection, wanted, config, terminal)) {
                 plan.point().explanation().forEach(terminal::note);
@@ -155,14 +152,14 @@ public final class KubeRestoreCommand extends BaseCommand {
 
     private ObjectSelection selection() {
         if (object == null && !namespace.isEmpty()) {
-            return ObjectSelection.ofNamespace(namespace);
+            return ObjectSelection.ofNamespace(unescaped(namespace));
         }
         if (object == null || !object.matches("[^/]+/[^/]+")) {
             throw usageError(
                     "specify --namespace NAMESPACE or KIND/NAME, such as deployment/web -n shop");
         }
         var parts = object.split("/", 2);
-        return new ObjectSelection(parts[0], namespace, parts[1]);
+        return new ObjectSelection(unescaped(parts[0]), unescaped(namespace), unescaped(parts[1]));
     }
 
     private List<String> options() {

@@ -20,7 +20,6 @@ import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.TrustedSigners;
 
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +49,7 @@ abstract class ObjectCommand extends BaseCommand {
     @Mixin private ClusterOption cluster;
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
+    @Mixin private TrustOption trust;
 
     /// The options that select what is shown of an object.
     static final class FieldOptions {
@@ -92,6 +92,7 @@ abstract class ObjectCommand extends BaseCommand {
                                                 ? List.<String>of()
                                                 : List.of("-c", cluster.name),
                                         store.arguments(),
+                                        trust.arguments(),
                                         identity.arguments())
                                 .flatMap(List::stream)
                                 .toList();
@@ -99,7 +100,8 @@ abstract class ObjectCommand extends BaseCommand {
                 new ObjectDecoder(encryption.config()),
                 presenter,
                 ObjectFilter.parse(
-                        objects == null ? "" : objects, namespace == null ? "" : namespace),
+                        objects == null ? "" : unescaped(objects),
+                        namespace == null ? "" : unescaped(namespace)),
                 ShellText.arguments(source));
     }
 
@@ -143,26 +145,21 @@ abstract class ObjectCommand extends BaseCommand {
         }
         var identities = identity.identities();
         try (var scope =
-                BackupScope.openForReading(app(), cluster.name, store.address(spec.commandLine()))
+                trust.open(app(), cluster.name, store.address(spec.commandLine()))
                         .withIdentities(identities)) {
             return reader.read(scope);
         }
     }
 
     /// @param label introduces the revision that the target resolves to
-    final <T> T withKeys(
-            RestoreTarget target, TrustOption trust, String label, Reader<BackupKeys, T> reader)
+    final <T> T withKeys(RestoreTarget target, String label, Reader<BackupKeys, T> reader)
             throws IOException, InterruptedException {
         var file = target instanceof RestoreTarget.File(var path) ? path : null;
         return withScope(
                 file,
                 scope -> {
-                    var signers =
-                            file == null
-                                    ? trust.of(scope)
-                                    : new TrustedSigners.Known(scope.trustedKey().orElseThrow());
                     try (var selection =
-                            new KeyRestoreService(app(), scope, signers)
+                            new KeyRestoreService(app(), scope)
                                     .select(target, KeyScope.all(), terminal())) {
                         var point = selection.point();
                         point.explanation().forEach(terminal()::note);

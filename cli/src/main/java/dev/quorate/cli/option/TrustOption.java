@@ -1,12 +1,17 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.restore.plan.TrustedSigners;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Option;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The option that trusts the signing key of a cluster that is not in the state directory.
@@ -28,12 +33,16 @@ public final class TrustOption {
         return fingerprints.stream().flatMap(text -> Stream.of("--trust", text)).toList();
     }
 
-    public TrustedSigners of(BackupScope scope) {
-        if (!fingerprints.isEmpty()) {
-            return new TrustedSigners.Fingerprints(fingerprints());
-        }
-        return scope.cluster().isPresent()
-                ? new TrustedSigners.Known(scope.trustedKey().orElseThrow())
-                : new TrustedSigners.None();
+    /// Opens a repository for reading, with the given keys as the trusted ones.
+    ///
+    /// @param name null for the only cluster in the state directory
+    public BackupScope open(AppContext app, @Nullable String name, Optional<StoreAddress> store)
+            throws IOException {
+        return BackupScope.openForReading(app, name, store).trusting(fingerprints);
+    }
+
+    /// Returns the arguments for suggested commands. They never name a key from the store.
+    public List<String> arguments(BackupScope scope) {
+        return scope.verified() ? arguments() : List.of("--trust", "FINGERPRINT");
     }
 }

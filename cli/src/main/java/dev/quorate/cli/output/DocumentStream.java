@@ -1,20 +1,24 @@
 package dev.quorate.cli.output;
 
 import java.io.PrintWriter;
+import java.util.function.UnaryOperator;
 
 /// Prints a JSON or YAML list one item at a time, so that it does not have to fit in memory. Prints
 /// nothing until the first item or the end.
 public final class DocumentStream {
     private final PrintWriter out;
     private final Format format;
+    private final UnaryOperator<Object> completion;
     private long items;
 
-    public DocumentStream(PrintWriter out, Format format) {
+    /// @param completion may add fields to those after the items
+    public DocumentStream(PrintWriter out, Format format, UnaryOperator<Object> completion) {
         if (!format.document()) {
             throw new IllegalArgumentException(format + " is not JSON or YAML");
         }
         this.out = out;
         this.format = format;
+        this.completion = completion;
     }
 
     public void item(Object item) {
@@ -35,8 +39,9 @@ public final class DocumentStream {
 
     /// Ends the document.
     ///
-    /// @param more a record whose fields are printed after the items
-    public void end(Object more) {
+    /// @param last a record whose fields are printed after the items
+    public void end(Object last) {
+        var more = completion.apply(last);
         var fields = Documents.line(more);
         var none = fields.equals("{}");
         if (format == Format.YAML) {

@@ -14,6 +14,7 @@ import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TargetOptions;
+import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.restore.plan.RestoreTarget;
 
@@ -64,6 +65,7 @@ public final class DrDrillCommand extends BaseCommand {
 
     @Mixin private ClusterOption option;
     @Mixin private StoreOptions store;
+    @Mixin private TrustOption trust;
     @Mixin private IdentityOption identity;
     @Mixin private OutputOptions output;
 
@@ -81,7 +83,8 @@ public final class DrDrillCommand extends BaseCommand {
         try (var scope =
                 BackupScope.openForWriting(
                                 app(), option.required(), store.address(spec.commandLine()))
-                        .withIdentities(identity.identities())) {
+                        .withIdentities(identity.identities())
+                        .trusting(trust.fingerprints())) {
             var service = new DrillService(app(), scope);
             var plan = service.plan(wanted, terminal);
             var point = plan.restore().point();

@@ -2,7 +2,6 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.app.recovery.QuorumStarter;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 
 import org.jspecify.annotations.Nullable;
@@ -54,13 +53,8 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
         try (var cluster = app().openManaged(flow.option.required());
                 var service =
                         flow.service(
-                                app(),
-                                cluster,
-                                new TrustOption(),
-                                file,
-                                caller(),
-                                terminal,
-                                spec.commandLine())) {
+                                app(), cluster, file, caller(), terminal, spec.commandLine())) {
+
             var starter = new QuorumStarter(app(), cluster, terminal);
             if (service.mayRestart() && flow.change.dryRun) {
                 var intact = starter.intactMembers();

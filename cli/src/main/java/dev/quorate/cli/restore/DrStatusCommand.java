@@ -1,11 +1,11 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -31,6 +31,7 @@ public final class DrStatusCommand extends BaseCommand {
 
     @Mixin private ClusterOption option;
     @Mixin private StoreOptions store;
+    @Mixin private TrustOption trust;
     @Mixin private OutputOptions output;
 
     @Override
@@ -39,9 +40,9 @@ public final class DrStatusCommand extends BaseCommand {
             throw usageError("--last must be at least 1");
         }
         var terminal = terminal();
-        try (var scope =
-                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))) {
-            var history = new DrillService(app(), scope).history(last, terminal);
+        try (var scope = trust.open(app(), option.name, store.address(spec.commandLine()))) {
+            markIfUnverified(scope);
+            var history = new DrillService(app(), scope).history(last);
             if (output.format.document()) {
                 terminal.data(history, output.format);
             } else if (!history.items().isEmpty()) {

@@ -48,6 +48,7 @@ final class InPlaceFlow {
     @Mixin ClusterOption option;
     @Mixin StoreOptions store;
     @Mixin IdentityOption identity;
+    @Mixin TrustOption trust;
     @Mixin private OverrideOptions override;
     @Mixin ChangeOptions change;
     @Mixin OutputOptions output;
@@ -55,7 +56,6 @@ final class InPlaceFlow {
     InPlaceService service(
             AppContext app,
             Cluster cluster,
-            TrustOption trust,
             @Nullable Path specFile,
             Caller caller,
             Terminal terminal,
@@ -68,7 +68,7 @@ final class InPlaceFlow {
                 new InPlaceService.Options(
                         store.address(commandLine),
                         identity.identities(),
-                        trust::of,
+                        trust.fingerprints(),
                         skip,
                         Optional.ofNullable(specFile),
                         terminal.arguments(),

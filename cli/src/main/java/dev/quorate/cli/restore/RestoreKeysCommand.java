@@ -1,7 +1,6 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
@@ -95,9 +94,9 @@ public final class RestoreKeysCommand extends BaseCommand {
         var reason = override.reasonFor("kubernetes-keys", spec.commandLine());
         var view = new KeyRestoreView(terminal(), output.format);
         try (var scope =
-                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
+                trust.open(app(), option.name, store.address(spec.commandLine()))
                         .withIdentities(identity.identities())) {
-            var service = new KeyRestoreService(app(), scope, trust.of(scope));
+            var service = new KeyRestoreService(app(), scope);
             try (var selection = service.select(wanted, keys.scope(), terminal())) {
                 view.point(selection.point());
                 if (into != null) {

@@ -2,7 +2,6 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.SnapshotFileService;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
@@ -15,7 +14,6 @@ import dev.quorate.cli.option.TrustOption;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.TrustedSigners;
 
 import org.jspecify.annotations.Nullable;
 
@@ -218,12 +216,11 @@ final class RestoreOptions {
             throws IOException, InterruptedException {
         if (target.fromFile != null) {
             var staged = new SnapshotFileService(app).stage(target.fromFile, terminal);
-            var signer = new TrustedSigners.Known(staged.scope().trustedKey().orElseThrow());
-            return new Source(new RestoreService(app, staged.scope(), signer), staged::close);
+            return new Source(new RestoreService(app, staged.scope()), staged::close);
         }
         var identities = identity.identities();
-        var scope = BackupScope.openForReading(app, cluster.name, store).withIdentities(identities);
-        return new Source(new RestoreService(app, scope, trust.of(scope)), scope::close);
+        var scope = trust.open(app, cluster.name, store).withIdentities(identities);
+        return new Source(new RestoreService(app, scope), scope::close);
     }
 
     private RestoreRequest.Destination destination(CommandLine commandLine) {

@@ -13,7 +13,6 @@ import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
-import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -52,7 +51,6 @@ public final class RestoreRunCommand extends BaseCommand {
                             + " backup repository.")
     private boolean inPlace;
 
-    @Mixin private TrustOption trust;
     @Mixin private InPlaceFlow flow;
 
     @Override
@@ -90,7 +88,6 @@ public final class RestoreRunCommand extends BaseCommand {
                         flow.service(
                                 app(),
                                 cluster,
-                                trust,
                                 restore.specFile(),
                                 caller(),
                                 terminal,
@@ -127,7 +124,7 @@ public final class RestoreRunCommand extends BaseCommand {
                         flow.option,
                         store.address(spec.commandLine()),
                         flow.identity,
-                        trust,
+                        flow.trust,
                         terminal)) {
             var service = source.service();
             var plan = service.plan(request, change.lockTimeout(), terminal);

@@ -1,7 +1,6 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.TrustOption;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,13 +29,8 @@ public final class RestoreUndoCommand extends BaseCommand {
         try (var cluster = app().open(flow.option.required());
                 var service =
                         flow.service(
-                                app(),
-                                cluster,
-                                new TrustOption(),
-                                null,
-                                caller(),
-                                terminal,
-                                spec.commandLine())) {
+                                app(), cluster, null, caller(), terminal, spec.commandLine())) {
+
             return flow.execute(service, service.planUndo(), false, terminal);
         }
     }

@@ -136,8 +136,9 @@ class RestoredSpecTest {
         try (var scope =
                 BackupScope.openForReading(
                         app, "prod", Optional.of(new StoreAddress.Directory(store)))) {
-            assertThat(scope.spec(Optional.of(key.verifyingKey()))).contains(source(MANAGED));
-            assertThat(scope.spec(Optional.of(SigningKey.create().verifyingKey()))).isEmpty();
+            assertThat(scope.spec()).isEmpty();
+            assertThat(scope.trusting(List.of(key.verifyingKey().fingerprint())).spec())
+                    .contains(source(MANAGED));
         }
     }
 

@@ -4,6 +4,7 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// The member list as reported by etcd.
 ///
@@ -14,6 +15,8 @@ import java.util.Optional;
 ///   otherwise empty
 public record Membership(
         long clusterId, long raftTerm, boolean confirmed, List<Member> members, String split) {
+    private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.:@+-]*");
+
     public Membership {
         members = List.copyOf(members);
     }
@@ -35,10 +38,16 @@ public record Membership(
             clientUrls = List.copyOf(clientUrls);
         }
 
-        /// Returns the name, or the ID if the member has no name yet.
+        /// See [Membership#label].
         public String label() {
-            return name.isEmpty() ? id.toString() : name;
+            return Membership.label(name, id.toString());
         }
+    }
+
+    /// Returns how messages and commands refer to a member: by its name, or by its ID if it has no
+    /// name yet or has chosen one that a shell would interpret.
+    public static String label(String name, String id) {
+        return PLAIN_NAME.matcher(name).matches() ? name : id;
     }
 
     public List<Member> voters() {

@@ -4,6 +4,7 @@ import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 import dev.quorate.restore.kubernetes.ObjectSelection.Entry;
@@ -101,7 +102,7 @@ public final class ObjectRestorer {
                     "cannot restore into namespace %s: it is still terminating".formatted(name),
                     "Nothing was changed.",
                     "kubectl describe namespace %s  # shows what remains; retry when the namespace is gone"
-                            .formatted(name));
+                            .formatted(ShellText.quoted(name)));
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ObjectKey;
@@ -70,13 +70,11 @@ public record ObjectSelection(String kind, String namespace, String name) {
     }
 
     /// Returns the arguments of `kube restore` for this selection.
-    public String arguments() {
-        return ShellText.arguments(
-                targetNamespace().equals(namespace)
-                        ? namespace.isEmpty()
-                                ? List.of(kind + "/" + name)
-                                : List.of(kind + "/" + name, "-n", namespace)
-                        : List.of("--namespace", name));
+    public List<String> arguments() {
+        if (!targetNamespace().equals(namespace)) {
+            return List.of("--namespace", KeyText.argument(name));
+        }
+        return new ObjectFilter(kind, "", namespace, name).arguments();
     }
 
     /// Reads the selected objects. Returns no entries if the named object does not exist.

@@ -75,12 +75,7 @@ record BackupFilter(RestorableCatalog catalog) {
                             "backup %s is signed by the untrusted key %s"
                                     .formatted(backup.id(), signer.fingerprint()),
                             "Nothing was changed.",
-                            // Another key is already trusted, so do not suggest trusting this one.
-                            catalog.trusted().isPresent()
-                                    ? another()
-                                    : "check the fingerprint with the cluster's owner, then add"
-                                            + " --trust "
-                                            + signer.fingerprint());
+                            another());
             case SignatureStatus.Unsigned _ ->
                     new OperatorException(
                             Failure.MISMATCH,

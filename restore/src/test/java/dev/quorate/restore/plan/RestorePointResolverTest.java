@@ -353,14 +353,15 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void reportsFingerprintOfUntrustedKey() throws Exception {
+    void namesUntrustedKeyButNeverSuggestsIt() throws Exception {
         var refusal =
                 refusal(
                         among(Optional.empty(), backup(1, by(FOREIGN))),
                         new RestoreTarget.Latest());
 
         assertThat(refusal.failure()).isEqualTo(Failure.WRONG_KEY);
-        assertThat(refusal.remedy()).contains("--trust " + FOREIGN.verifyingKey().fingerprint());
+        assertThat(refusal.problem()).contains(FOREIGN.verifyingKey().fingerprint());
+        assertThat(refusal.remedy()).doesNotContain(FOREIGN.verifyingKey().fingerprint());
     }
 
     @Test

@@ -1,5 +1,8 @@
 package dev.quorate.manager.etcd.grpc;
 
+import com.google.common.escape.Escaper;
+import com.google.common.net.PercentEscaper;
+
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.etcd.EndpointProbe;
@@ -16,6 +19,8 @@ import java.util.Optional;
 
 /// Converts etcd's protobuf responses to records.
 final class ResponseMapper {
+    private static final Escaper URL_ESCAPER = new PercentEscaper("-._:/[]%@", false);
+
     private ResponseMapper() {}
 
     static EndpointProbe.Status status(StatusResponse response) {
@@ -62,9 +67,14 @@ final class ResponseMapper {
                 new MemberId(member.getID()),
                 // A member chooses its own name, which is printed in commands.
                 Text.printable(member.getName()),
-                member.getPeerURLsList(),
-                member.getClientURLsList(),
+                encoded(member.getPeerURLsList()),
+                encoded(member.getClientURLsList()),
                 member.getIsLearner());
+    }
+
+    /// etcd accepts URLs with characters that a shell interprets, and URLs are printed in commands.
+    private static List<String> encoded(List<String> urls) {
+        return urls.stream().map(URL_ESCAPER::escape).toList();
     }
 
     static MemberHash hash(HashKVResponse response, long revision) {

@@ -10,6 +10,7 @@ import dev.quorate.manager.etcd.proto.Member;
 import dev.quorate.manager.etcd.proto.MemberListResponse;
 import dev.quorate.manager.etcd.proto.ResponseHeader;
 import dev.quorate.manager.etcd.proto.StatusResponse;
+import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;
@@ -120,5 +121,25 @@ class ResponseMapperTest {
         var answer = HashKVResponse.newBuilder().setHeader(HEADER).build();
 
         assertThat(ResponseMapper.hash(answer, 0).revision()).isEqualTo(HEADER.getRevision());
+    }
+
+    @Test
+    void memberCannotPutShellSyntaxIntoItsLabelOrUrls() {
+        var hostile =
+                Member.newBuilder()
+                        .setName("a; touch X #")
+                        .addPeerURLs("http://[::1]:2380")
+                        .addClientURLs("http://a:1?$(id);'");
+
+        var member =
+                ResponseMapper.members(
+                                MemberListResponse.newBuilder().addMembers(hostile).build(), true)
+                        .members()
+                        .getFirst();
+
+        assertThat(member.peerUrls()).containsExactly("http://[::1]:2380");
+        assertThat(member.clientUrls()).containsExactly("http://a:1%3F%24%28id%29%3B%27");
+        assertThat(Membership.label(member.name(), "1f")).isEqualTo("1f");
+        assertThat(Membership.label("node-1.example", "1f")).isEqualTo("node-1.example");
     }
 }

@@ -1,0 +1,182 @@
+package dev.quorate.tests.adoption;
+
+import static dev.quorate.tests.adoption.AdoptedCluster.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// Tests an archived cluster whose store and keys are written by others, and whose age key changes.
+@Tag("full")
+class HostileInputIT {
+    private static final JsonMapper JSON = new JsonMapper();
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    @TempDir private Path directory;
+    private ExternalEtcd etcd;
+
+    @BeforeEach
+    void start() throws Exception {
+        etcd =
+                ExternalEtcd.start(
+                        "3.6.16", directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        etcd.close();
+    }
+
+    /// The commands run as processes, so that they have the launcher's heap limit.
+    @Test
+    void paddedManifestsStopNeitherBackupsNorRestoresNorTheDaemon() throws Exception {
+        var prod = new AdoptedCluster(quorate, etcd, directory);
+        Path original;
+        try (var files = Files.walk(directory.resolve("store"))) {
+            original =
+                    files.filter(file -> file.endsWith("manifest.json")).findFirst().orElseThrow();
+        }
+        var folder = original.resolveSibling("");
+        for (int i = 0; i < 120; i++) {
+            var manifest = (ObjectNode) JSON.readTree(original);
+            var time = folder.getFileName().toString().substring(21);
+            manifest.remove("signature");
+            manifest.put("revision", 100 + i);
+            manifest.put(
+                    "id", manifest.path("id").asString().replaceFirst("-\\d+", "-" + (100 + i)));
+            var padding = manifest.putArray("suspicions");
+            // Many short strings take the most memory, and a few long ones pass a limit on tokens.
+            for (int n = 0; n < (i % 2 == 0 ? 250_000 : 1000); n++) {
+                padding.add("x".repeat(i % 2 == 0 ? 1 : 1000));
+            }
+            var planted =
+                    Files.createDirectory(
+                            folder.resolveSibling("%020d-%s".formatted(100 + i, time)));
+            JSON.writeValue(planted.resolve("manifest.json"), manifest);
+        }
+
+        var daemon = prod.startDaemon();
+        prod.assertArchivesWrites();
+        quorate.succeedInSubprocess("backup", "now", "-c", "prod");
+        quorate.succeedInSubprocess(
+                "restore",
+                "run",
+                "-c",
+                "prod",
+                "--latest",
+                "--yes",
+                "--to-file",
+                directory.resolve("restored.db").toString());
+        var listed = quorate.start("backup", "list", "-c", "prod").await().expect(3);
+
+        assertThat(listed.err())
+                .contains("manifest.json", "and 100 more objects are untrusted or invalid")
+                .hasSizeLessThan(10_000);
+        assertThat(daemon.isRunning()).isTrue();
+    }
+
+    @Test
+    void commandsForHostileKeysRunAsPrinted() throws Exception {
+        var prod = new AdoptedCluster(quorate, etcd, directory);
+        prod.startDaemon();
+        var key = "--x\nquorate version; touch X # '$(touch X)' --store \\/";
+        etcd.etcdctl("put", "--", key + "a", "1");
+        etcd.etcdctl("put", "--", key + "b", "2");
+        etcd.etcdctl("put", "/".repeat(100_000), "3");
+        var before = prod.live();
+        etcd.etcdctl("del", "--prefix", "");
+        prod.assertArchivesWrites();
+
+        var found =
+                quorate.succeed(
+                        "backup",
+                        "find",
+                        "-c",
+                        "prod",
+                        "--deleted",
+                        "",
+                        "--at-least",
+                        "1",
+                        "-o",
+                        "json");
+
+        assertThat(found.json().path("items")).hasSize(2);
+        for (var command : found.json().findValuesAsString("restoreKeys")) {
+            assertThat(command).hasLineCount(1);
+            shell(command + " --yes");
+        }
+        assertThat(prod.live()).containsAllEntriesOf(before);
+        assertThat(directory.resolve("X")).doesNotExist();
+    }
+
+    @Test
+    void scansSkipWhatTheIdentityCannotOpen() throws Exception {
+        var old = shell("age-keygen -o old 2>/dev/null; age-keygen -y old").strip();
+        var current = shell("age-keygen -o new 2>/dev/null; age-keygen -y new").strip();
+        shell("age-keygen -o wrong");
+        var prod = new AdoptedCluster(quorate, etcd, directory, "--recipient", old);
+        prod.startDaemon();
+        prod.put("/k", "before");
+        await(
+                "the first value",
+                () -> withIdentity("old", "backup log --key /k"),
+                run -> run.out().contains("created"));
+        prod.edit(old, current);
+        await(
+                "a value under the new key",
+                () -> {
+                    prod.put("/later", "");
+                    return withIdentity("new", "backup log --key /later -o json");
+                },
+                run -> run.out().contains("\"changed\""));
+        quorate.succeed("backup", "now", "-c", "prod");
+
+        assertThat(withIdentity("new", "backup log --key /k").expect(3).toString())
+                .contains("encrypted for " + old, "--identity FILE");
+        assertThat(withIdentity("new", "backup find --deleted /").expect(3).toString())
+                .contains("encrypted for " + old);
+        var verified = withIdentity("new", "backup verify --all").expect(0);
+        assertThat(verified.out()).contains("checksum", "structure");
+        assertThat(verified.err()).contains("none of its identities was given", "do not open");
+        withIdentity("new,old", "backup log --key /k").expect(0);
+        withIdentity("wrong", "backup log --key /k").expectRefusal(12, "--identity FILE");
+        withIdentity("wrong", "backup verify --all").expectRefusal(12, "--identity FILE");
+    }
+
+    private CommandRun withIdentity(String files, String command) {
+        var arguments = command + " -c prod";
+        for (var file : files.split(",", -1)) {
+            arguments += " --identity " + directory.resolve(file);
+        }
+        return quorate.run(arguments.split(" "));
+    }
+
+    private String shell(String script) throws Exception {
+        var builder =
+                new ProcessBuilder("sh", "-ec", script)
+                        .directory(directory.toFile())
+                        .redirectErrorStream(true);
+        builder.environment().putAll(quorate.environment());
+        builder.environment().put("PATH", Quorate.binDirectory() + ":" + System.getenv("PATH"));
+        var process = builder.start();
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return output;
+    }
+}
