@@ -309,25 +309,25 @@ class WebServerTest {
     }
 
     @ParameterizedTest
-@ValueSource(strings = {"", "GET /", "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n"})
-void idleConnectionsDoNotBlockANewRequest(String sent) throws IOException {
-    var idle = new ArrayList<Socket>();
-    try {
-        for (int i = 0; i < 2 * WebServer.MAX_CONNECTIONS; i++) {
-            idle.add(new Socket(LOOPBACK, server.address().getPort()));
-            idle.getLast().getOutputStream().write(sent.getBytes(UTF_8));
-            if (sent.endsWith("\n")) {
-                assertThat(idle.getLast().getInputStream().read()).isEqualTo('H');
+    @ValueSource(strings = {"", "GET /", "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n"})
+    void idleConnectionsDoNotBlockANewRequest(String sent) throws IOException {
+        var idle = new ArrayList<Socket>();
+        try {
+            for (int i = 0; i < 2 * WebServer.MAX_CONNECTIONS; i++) {
+                idle.add(new Socket(LOOPBACK, server.address().getPort()));
+                idle.getLast().getOutputStream().write(sent.getBytes(UTF_8));
+                if (sent.endsWith("\n")) {
+                    assertThat(idle.getLast().getInputStream().read()).isEqualTo('H');
+                }
+            }
+
+            assertThat(get("/metrics", LOCAL).status()).isEqualTo(200);
+        } finally {
+            for (var socket : idle) {
+                socket.close();
             }
         }
-
-        assertThat(get("/metrics", LOCAL).status()).isEqualTo(200);
-    } finally {
-        for (var socket : idle) {
-            socket.close();
-        }
     }
-}
 
     @Test
     void reportsATlsPortThatIsInUse() throws IOException {

@@ -13,7 +13,6 @@ import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Ports;
-import dev.quorate.tests.fixture.Relay;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -32,8 +31,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests which etcd binaries root copies on a machine that can download none, and as which user
-/// it runs them.
+/// Tests which etcd binaries root copies on a machine that can download none, and as which user it
+/// runs them.
 class CopiedBinariesIT {
     private static final EtcdTestBinaries ETCD = EtcdTestBinaries.of("3.6.16");
 
@@ -46,38 +45,48 @@ class CopiedBinariesIT {
 
     private InProcessCli machine(String binaries) {
         var none = directory.resolve("none");
-        return new InProcessCli(directory.resolve("home"), InstantSource.system(), Map.of(
-            "QUORATE_CACHE", directory.resolve("cache").toString(),
-            "QUORATE_ETCD_BIN", binaries,
-            "QUORATE_ETCD_MIRROR", none.toUri().toString(),
-            "PATH", none.toString()));
+        return new InProcessCli(
+                directory.resolve("home"),
+                InstantSource.system(),
+                Map.of(
+                        "QUORATE_CACHE", directory.resolve("cache").toString(),
+                        "QUORATE_ETCD_BIN", binaries,
+                        "QUORATE_ETCD_MIRROR", none.toUri().toString(),
+                        "PATH", none.toString()));
     }
 
     private ExternalEtcd startEtcd() throws IOException {
-        return ExternalEtcd.start(ETCD.version(), directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN);
+        return ExternalEtcd.start(
+                ETCD.version(), directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN);
     }
 
     private static CommandRun adopt(InProcessCli machine, ExternalEtcd etcd) {
-        return machine.succeed("cluster", "adopt", "prod", "--endpoints=" + etcd.urls().getFirst(), "--yes");
+        return machine.succeed(
+                "cluster", "adopt", "prod", "--endpoints=" + etcd.urls().getFirst(), "--yes");
     }
 
     /// Runs a drill, and returns the user IDs of the etcd servers that it has started.
     private Set<Object> usersOfADrill(InProcessCli machine) {
         var users = new HashSet<>();
         var drill = CompletableFuture.supplyAsync(() -> machine.run("dr", "drill", "-c", "prod"));
-        await().atMost(Duration.ofMinutes(3)).pollInterval(Duration.ofMillis(20)).until(() -> {
-            for (var process : ProcessHandle.current().descendants().toList()) {
-                var info = process.info();
-                if (info.command().orElse("").endsWith("/etcd") && info.commandLine().orElse("").contains(machine.home() + "/")) {
-                    try {
-                        users.add(Files.getAttribute(Path.of("/proc/" + process.pid()), "unix:uid"));
-                    } catch (IOException _) {
-                        // The process has exited.
+        await().atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> {
+                    for (var process : ProcessHandle.current().descendants().toList()) {
+                        var info = process.info();
+                        if (info.command().orElse("").endsWith("/etcd")
+                                && info.commandLine().orElse("").contains(machine.home() + "/")) {
+                            try {
+                                users.add(
+                                        Files.getAttribute(
+                                                Path.of("/proc/" + process.pid()), "unix:uid"));
+                            } catch (IOException _) {
+                                // The process has exited.
+                            }
+                        }
                     }
-                }
-            }
-            return drill.isDone();
-        });
+                    return drill.isDone();
+                });
         drill.join().expect(0);
         return users;
     }
@@ -89,14 +98,26 @@ class CopiedBinariesIT {
             // The same name, owner and port, but another address.
             var url = "http://127.0.0.2:" + etcd.member(1).endpoint().port();
             var log = directory.resolve("impostor.log");
-            var impostor = new ProcessBuilder(ETCD.etcd().toString(), "--data-dir=" + directory.resolve("impostor"),
-                    "--listen-client-urls=" + url, "--advertise-client-urls=" + url, "--listen-peer-urls=http://127.0.0.1:" + Ports.free())
-                .redirectErrorStream(true).redirectOutput(log.toFile()).start();
+            var impostor =
+                    new ProcessBuilder(
+                                    ETCD.etcd().toString(),
+                                    "--data-dir=" + directory.resolve("impostor"),
+                                    "--listen-client-urls=" + url,
+                                    "--advertise-client-urls=" + url,
+                                    "--listen-peer-urls=http://127.0.0.1:" + Ports.free())
+                            .redirectErrorStream(true)
+                            .redirectOutput(log.toFile())
+                            .start();
             try {
-                await().atMost(Duration.ofMinutes(1)).until(() -> Files.readString(log).contains("serving client traffic"));
-                assertThat(adopt(machine, etcd).err()).contains(
-                    "%s of process %d on this machine".formatted(ETCD.directory().toRealPath(), etcd.member(1).pid()),
-                    "sha256:" + Sha256.of(ETCD.etcd()));
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> Files.readString(log).contains("serving client traffic"));
+                assertThat(adopt(machine, etcd).err())
+                        .contains(
+                                "%s of process %d on this machine"
+                                        .formatted(
+                                                ETCD.directory().toRealPath(),
+                                                etcd.member(1).pid()),
+                                "sha256:" + Sha256.of(ETCD.etcd()));
             } finally {
                 impostor.destroyForcibly().waitFor();
             }
@@ -104,10 +125,11 @@ class CopiedBinariesIT {
             assertThat(usersOfADrill(machine)).containsExactly(65_521);
 
             var again = machine.succeed("etcd", "copy", "-c", "prod");
-            
+
             var copy = Path.of(again.out().strip().replaceFirst(".* in ", ""));
             Files.writeString(copy.resolve("etcdutl"), "changed", StandardOpenOption.APPEND);
-            assertThat(machine.run("dr", "drill", "-c", "prod").expect(13).out()).contains("etcdutl (etcd 3.6.16) has changed since it was first used");
+            assertThat(machine.run("dr", "drill", "-c", "prod").expect(13).out())
+                    .contains("etcdutl (etcd 3.6.16) has changed since it was first used");
         }
     }
 
@@ -132,14 +154,20 @@ class CopiedBinariesIT {
         var secret = Files.writeString(directory.resolve("key.pem"), "secret");
         var input = Files.writeString(directory.resolve("input"), "snapshot");
         var output = Files.createDirectory(directory.resolve("output"));
-        var script = "cat \"$1\"; cat \"$2/../key.pem\" || cat %1$s; ln -s %1$s \"$2/db\"".formatted(secret);
+        var script =
+                "cat \"$1\"; cat \"$2/../key.pem\" || cat %1$s; ln -s %1$s \"$2/db\""
+                        .formatted(secret);
         var program = List.of("/bin/sh", "-c", script, "sh", input.toString(), output.toString());
 
-        var process = new ProcessBuilder(account.command(program, directory.resolve("view"), List.of(input), output)).start();
+        var process =
+                new ProcessBuilder(
+                                account.command(
+                                        program, directory.resolve("view"), List.of(input), output))
+                        .start();
 
         assertThat(process.getInputStream()).hasContent("snapshot");
         assertThat(process.waitFor()).isZero();
         assertThatThrownBy(() -> account.reclaim(output)).hasMessageContaining("has left a link");
-DurableFiles.deleteTree(directory.resolve("view"));
+        DurableFiles.deleteTree(directory.resolve("view"));
     }
 }

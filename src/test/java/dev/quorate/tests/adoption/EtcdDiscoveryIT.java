@@ -8,14 +8,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.adoption.ConnectionCheck;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -145,7 +143,7 @@ class EtcdDiscoveryIT {
         assertFindsMutualTls("127.0.0.1");
         assertThat(discover().source()).isEqualTo("etcd process " + pid);
         assertThat(discover().notes()).isEmpty();
-        }
+    }
 
     @Test
     void ignoresAProcessOfAnotherLoginAccount() throws Exception {
@@ -209,7 +207,7 @@ class EtcdDiscoveryIT {
         start(tlsVariables(certs), "unshare", "-m", "sh", "-c", script);
 
         assertFindsMutualTls("127.0.0.1");
-        }
+    }
 
     @Test
     void ignoresOtherNetworkNamespaces() throws Exception {

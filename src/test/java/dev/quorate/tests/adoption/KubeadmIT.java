@@ -8,10 +8,8 @@ import static dev.quorate.tests.adoption.SnapshotComparison.revision;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.util.Map;
-import java.time.InstantSource;
-import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 import dev.quorate.tests.hosts.DebianPackage;
@@ -25,6 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /// Protects a kubeadm cluster as the guide describes, on a node that has no Java, no etcd tools and
@@ -55,7 +55,10 @@ class KubeadmIT {
                                     "quorate cluster adopt prod --discover --store s3://etcd-backups --s3-endpoint %s --s3-path-style --yes"
                                             .formatted(s3.endpoint()))
                             .expect(0);
-            assertThat(adopted.out()).contains("Hosts      h1 (this machine)").containsPattern("Copied etcd .* of process \\d+ on this machine\n +etcd +sha256:");
+            assertThat(adopted.out())
+                    .contains("Hosts      h1 (this machine)")
+                    .containsPattern(
+                            "Copied etcd .* of process \\d+ on this machine\n +etcd +sha256:");
             run(node, "quorate daemon install --yes").expect(0);
             adoptsOverSsh(kubernetes.hosts());
             // Otherwise the daemon's first snapshot could include the objects, and the archive
@@ -165,13 +168,17 @@ class KubeadmIT {
 
     /// Runs a drill with the settings of the daemon's unit, under which root must change user.
     private static String drillInTheDaemonsSandbox(TestHost node) {
-        return run(node, """
-            cd /etc/systemd/system
-            sed -e '/^Restart/d; /^Watchdog/d; s/^Type=.*/Type=oneshot/' \
-                -e 's|^ExecStart=.*|ExecStart=quorate dr drill -c prod|' \
-                -e '/^ExecStart/a StandardOutput=file:/root/drill.log' quorate.service >drill.service
-            systemctl start drill; code=$?; cat /root/drill.log; exit $code\
-            """).expect(0).out();
+        return run(
+                        node,
+                        """
+                        cd /etc/systemd/system
+                        sed -e '/^Restart/d; /^Watchdog/d; s/^Type=.*/Type=oneshot/' \
+                            -e 's|^ExecStart=.*|ExecStart=quorate dr drill -c prod|' \
+                            -e '/^ExecStart/a StandardOutput=file:/root/drill.log' quorate.service >drill.service
+                        systemctl start drill; code=$?; cat /root/drill.log; exit $code\
+                        """)
+                .expect(0)
+                .out();
     }
 
     private void adoptsOverSsh(TestHosts hosts) {
@@ -192,8 +199,13 @@ class KubeadmIT {
                         "(kubeadm static pod) on",
                         "https://%s:2379".formatted(hosts.host(1).address()));
         assertThat(adopted.out()).contains("verified: hashkv");
-var ownCache = new InProcessCli(quorate.home(), InstantSource.system(), Map.of("QUORATE_CACHE", directory.resolve("cache").toString()));
-assertThat(ownCache.succeed("etcd", "copy", "-c", "remote").err()).contains("of process %s on h1".formatted(hosts.host(1).succeed("pgrep -x etcd")));
+        var ownCache =
+                new InProcessCli(
+                        quorate.home(),
+                        InstantSource.system(),
+                        Map.of("QUORATE_CACHE", directory.resolve("cache").toString()));
+        assertThat(ownCache.succeed("etcd", "copy", "-c", "remote").err())
+                .contains("of process %s on h1".formatted(hosts.host(1).succeed("pgrep -x etcd")));
     }
 
     /// Also prints the command and its output, which the guides quote.

@@ -87,8 +87,11 @@ class PackageIT {
                                     "systemd-analyze verify /etc/systemd/system/quorate.service"
                                             + " 2>&1"))
                     .isEmpty();
-            host.succeed("systemd-analyze security --offline=true --threshold=40 /etc/systemd/system/quorate.service");
-            host.run("quorate daemon install --yes").expectRefusal(6, "is not for the state directory /var/lib/quorate");
+            host.succeed(
+                    "systemd-analyze security --offline=true --threshold=40"
+                            + " /etc/systemd/system/quorate.service");
+            host.run("quorate daemon install --yes")
+                    .expectRefusal(6, "is not for the state directory /var/lib/quorate");
 
             // After a reboot, the member is a child of the daemon.
             host.kill();

@@ -343,21 +343,27 @@ chmod +x /usr/local/bin/stat
     }
 
     @Test
-void followsNoLinkThatTheEtcdAccountHasPlanted() throws Exception {
-    startNewMember();
-    ssh.stop(host(), TIMEOUT);
-    var planted = DATA + "/quarantine-20260101T000000Z-planted";
-    server.succeed("""
-        mkdir -m 0700 /srv/private; echo secret >/srv/private/key
-        runuser -u quorate-etcd -- sh -ec 'mkdir %1$s; ln -s /srv/private/key %1$s/.quorate-prod.new'\
-        """.formatted(planted));
+    void followsNoLinkThatTheEtcdAccountHasPlanted() throws Exception {
+        startNewMember();
+        ssh.stop(host(), TIMEOUT);
+        var planted = DATA + "/quarantine-20260101T000000Z-planted";
+        server.succeed(
+                """
+                mkdir -m 0700 /srv/private; echo secret >/srv/private/key
+                runuser -u quorate-etcd -- sh -ec 'mkdir %1$s; ln -s /srv/private/key %1$s/.quorate-prod.new'\
+                """
+                        .formatted(planted));
 
-    assertThat(ssh.quarantine(host(), "removed").orElseThrow().text()).isNotEqualTo(planted);
+        assertThat(ssh.quarantine(host(), "removed").orElseThrow().text()).isNotEqualTo(planted);
 
-    server.succeed("mkdir /srv/private/member; runuser -u quorate-etcd -- ln -s /srv/private %s/.staged-prod".formatted(DATA));
-    assertThatThrownBy(() -> ssh.installData(host(), directory.resolve("staged"))).hasMessageContaining("Permission denied");
-    assertThat(server.succeed("stat -c %U /srv/private/member; cat /srv/private/key")).isEqualTo("root\nsecret");
-}
+        server.succeed(
+                "mkdir /srv/private/member; runuser -u quorate-etcd -- ln -s /srv/private %s/.staged-prod"
+                        .formatted(DATA));
+        assertThatThrownBy(() -> ssh.installData(host(), directory.resolve("staged")))
+                .hasMessageContaining("Permission denied");
+        assertThat(server.succeed("stat -c %U /srv/private/member; cat /srv/private/key"))
+                .isEqualTo("root\nsecret");
+    }
 
     @Test
     void finishesInterruptedQuarantineInTheSameDirectory() throws Exception {

@@ -94,31 +94,37 @@ abstract class EtcdStateContract extends StateStoreContract {
     }
 
     @Test
-void refusesAValueThatWasReplayedForgedOrMoved() throws Exception {
-    var store = open("a");
-    var key = "/%s/data/%s".formatted(prefix, RECORD);
-    write(store, RECORD, "old");
-    var old = state.get(key);
-    write(store, RECORD, "new");
-    write(store, "other", "moved");
-    var forged = new String(state.get(key), UTF_8).replace("new", "bad").getBytes(UTF_8);
+    void refusesAValueThatWasReplayedForgedOrMoved() throws Exception {
+        var store = open("a");
+        var key = "/%s/data/%s".formatted(prefix, RECORD);
+        write(store, RECORD, "old");
+        var old = state.get(key);
+        write(store, RECORD, "new");
+        write(store, "other", "moved");
+        var forged = new String(state.get(key), UTF_8).replace("new", "bad").getBytes(UTF_8);
 
-    for (var value : List.of(old, forged, "plain".getBytes(UTF_8), state.get("/%s/data/other".formatted(prefix)))) {
-        state.put(key, value);
-        await().untilAsserted(() -> assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> read(store, RECORD)));
-        assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> store.append(RECORD, "line"));
-        write(store, RECORD, "repaired");
-        assertThat(read(store, RECORD)).isEqualTo("repaired");
+        for (var value :
+                List.of(
+                        old,
+                        forged,
+                        "plain".getBytes(UTF_8),
+                        state.get("/%s/data/other".formatted(prefix)))) {
+            state.put(key, value);
+            await().untilAsserted(() ->
+                    assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> read(store, RECORD)));
+            assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> store.append(RECORD, "line"));
+            write(store, RECORD, "repaired");
+            assertThat(read(store, RECORD)).isEqualTo("repaired");
+        }
+
+        // A delete resets the key's version. A manager that has never seen the key still notices.
+        state.etcd().etcdctl("del", key);
+        state.put(key, old);
+        state.put(key, old);
+        var other = open("b");
+        assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> read(other, RECORD));
+        assertThat(read(other, "other")).isEqualTo("moved");
     }
-
-    // A delete resets the key's version. A manager that has never seen the key still notices.
-    state.etcd().etcdctl("del", key);
-    state.put(key, old);
-    state.put(key, old);
-    var other = open("b");
-    assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> read(other, RECORD));
-    assertThat(read(other, "other")).isEqualTo("moved");
-}
 
     @Test
     void closingFreesLocksAndSendsDeferredWrites() throws IOException {

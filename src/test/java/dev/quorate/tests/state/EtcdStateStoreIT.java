@@ -1,21 +1,21 @@
 package dev.quorate.tests.state;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.Tag;
+import dev.quorate.ErrorCode;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore.Durability;
-import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.ErrorCode;
-import java.nio.charset.StandardCharsets;
-import java.io.ByteArrayOutputStream;
 import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.InProcessCli;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,50 +34,60 @@ class EtcdStateStoreIT extends EtcdStateContract {
     }
 
     @Test
-void neverUnpacksThroughALink() throws Exception {
-    var store = open("a");
-    var outside = Files.createDirectory(directory.resolve("outside"));
-    var archive = new ByteArrayOutputStream();
-    try (var out = AgeIdentities.read(state.identity()).recipients().encrypt(archive)) {
-        out.write("""
-            {"format": 1, "items": [
-              {"path": "", "mode": "rwx------"},
-              {"path": "link", "mode": "rwxrwxrwx", "target": "%s"},
-              {"path": "link/planted", "mode": "rwxrwxrwx", "target": "x"}]}
-            """.formatted(outside).getBytes(StandardCharsets.UTF_8));
+    void neverUnpacksThroughALink() throws Exception {
+        var store = open("a");
+        var outside = Files.createDirectory(directory.resolve("outside"));
+        var archive = new ByteArrayOutputStream();
+        try (var out = AgeIdentities.read(state.identity()).recipients().encrypt(archive)) {
+            out.write(
+                    """
+                    {"format": 1, "items": [
+                      {"path": "", "mode": "rwx------"},
+                      {"path": "link", "mode": "rwxrwxrwx", "target": "%s"},
+                      {"path": "link/planted", "mode": "rwxrwxrwx", "target": "x"}]}
+                    """
+                            .formatted(outside)
+                            .getBytes(StandardCharsets.UTF_8));
+        }
+
+        store.write(PKI, archive.toByteArray(), Durability.SYNC);
+        assertThatThrownBy(() -> store.files(PKI))
+                .hasMessageContaining("leads out of its directory");
+        state.put("/%s/data/%s".formatted(prefix, PKI), archive.toByteArray());
+        assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> store.files(PKI));
+
+        assertThat(outside).isEmptyDirectory();
     }
 
-    store.write(PKI, archive.toByteArray(), Durability.SYNC);
-    assertThatThrownBy(() -> store.files(PKI)).hasMessageContaining("leads out of its directory");
-    state.put("/%s/data/%s".formatted(prefix, PKI), archive.toByteArray());
-    assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> store.files(PKI));
+    @Test
+    @Tag("full")
+    void refusesAForgedLockOrEpochAndAValueOfAnotherState() throws Exception {
+        var store = open("a");
+        write(store, RECORD, "value");
+        var lock = "/%s/locks/%s/operation".formatted(prefix, RECORDS);
+        byte[] holder;
+        try (var _ = locks(store).take(Role.OPERATION, "cluster scale", "ana")) {
+            holder = state.get(lock);
+        }
 
-    assertThat(outside).isEmptyDirectory();
-}
+        state.put(lock.replace("/locks/", "/epochs/"), "1".getBytes(StandardCharsets.UTF_8));
+        assertFails(
+                ErrorCode.STATE_NOT_AUTHENTIC,
+                () -> locks(store).take(Role.OPERATION, "daemon", "root"));
+        state.put(
+                lock,
+                new String(holder, StandardCharsets.UTF_8)
+                        .replace("ana", "ben")
+                        .getBytes(StandardCharsets.UTF_8));
+        assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> locks(store).holder(Role.OPERATION));
 
-@Test
-@Tag("full")
-void refusesAForgedLockOrEpochAndAValueOfAnotherState() throws Exception {
-    var store = open("a");
-    write(store, RECORD, "value");
-    var lock = "/%s/locks/%s/operation".formatted(prefix, RECORDS);
-    byte[] holder;
-    try (var _ = locks(store).take(Role.OPERATION, "cluster scale", "ana")) {
-        holder = state.get(lock);
+        // The next write begins a new state, in which the remaining values are not valid.
+        state.etcd().etcdctl("del", "/%s/check".formatted(prefix));
+        var other = open("b");
+        assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> read(other, RECORD));
+        write(other, "new", "value");
+        assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> read(other, RECORD));
     }
-
-    state.put(lock.replace("/locks/", "/epochs/"), "1".getBytes(StandardCharsets.UTF_8));
-    assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> locks(store).take(Role.OPERATION, "daemon", "root"));
-    state.put(lock, new String(holder, StandardCharsets.UTF_8).replace("ana", "ben").getBytes(StandardCharsets.UTF_8));
-    assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> locks(store).holder(Role.OPERATION));
-
-    // The next write begins a new state, in which the remaining values are not valid.
-    state.etcd().etcdctl("del", "/%s/check".formatted(prefix));
-    var other = open("b");
-    assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> read(other, RECORD));
-    write(other, "new", "value");
-    assertFails(ErrorCode.STATE_NOT_AUTHENTIC, () -> read(other, RECORD));
-}
 
     @Test
     void discardsEditOfLocalCopy() throws IOException {
@@ -102,10 +112,11 @@ void refusesAForgedLockOrEpochAndAValueOfAnotherState() throws Exception {
 
         assertThat(open("a").files(PKI)).hasContent("old CA");
         try (var saved = Files.list(directory.resolve("a/quarantine"))) {
-            assertThat(saved.findAny().orElseThrow().resolve(PKI)).hasContent("new CA"); }
-var restored = open("b");
-restored.changeFiles(PKI, () -> Files.writeString(restored.files(PKI), "third CA"));
-assertThat(open("a").files(PKI)).hasContent("third CA");
+            assertThat(saved.findAny().orElseThrow().resolve(PKI)).hasContent("new CA");
+        }
+        var restored = open("b");
+        restored.changeFiles(PKI, () -> Files.writeString(restored.files(PKI), "third CA"));
+        assertThat(open("a").files(PKI)).hasContent("third CA");
     }
 
     @Test

@@ -194,24 +194,34 @@ class SharedStateCommandsIT {
     }
 
     @Test
-@Tag("full")
-void takesNoBackupWithAReplayedSpec() throws Exception {
-    var a = machine("a", state.variables("replay"));
-    a.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
-    var key = "/replay/data/clusters/prod/cluster.yaml";
-    var unencrypted = state.get(key);
-    a.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--recipient", shell("age-keygen -y " + state.identity()), "--yes");
-    var stored = shell("find backups -type f | sort");
+    @Tag("full")
+    void takesNoBackupWithAReplayedSpec() throws Exception {
+        var a = machine("a", state.variables("replay"));
+        a.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
+        var key = "/replay/data/clusters/prod/cluster.yaml";
+        var unencrypted = state.get(key);
+        a.succeed(
+                "cluster",
+                "adopt",
+                "prod",
+                endpoints(),
+                "--store",
+                store(),
+                "--recipient",
+                shell("age-keygen -y " + state.identity()),
+                "--yes");
+        var stored = shell("find backups -type f | sort");
 
-    state.put(key, unencrypted);
+        state.put(key, unencrypted);
 
-    for (var machine : List.of(a, machine("b", state.variables("replay")))) {
-        var refused = machine.run("backup", "now", "-c", "prod");
-        
-        assertThat(refused.expect(13).err()).contains(key, "an earlier value was written again");
+        for (var machine : List.of(a, machine("b", state.variables("replay")))) {
+            var refused = machine.run("backup", "now", "-c", "prod");
+
+            assertThat(refused.expect(13).err())
+                    .contains(key, "an earlier value was written again");
+        }
+        assertThat(shell("find backups -type f | sort")).isEqualTo(stored);
     }
-    assertThat(shell("find backups -type f | sort")).isEqualTo(stored);
-}
 
     @Test
     void refusesClustersThatOtherMachinesCannotManage() throws Exception {
@@ -463,17 +473,26 @@ void takesNoBackupWithAReplayedSpec() throws Exception {
                                         .etcdctl(
                                                 "get",
                                                 "/moved/epochs/clusters/prod/records/operation",
-                                                "--print-value-only").lines().toList().get(1)))
+                                                "--print-value-only")
+                                        .lines()
+                                        .toList()
+                                        .get(1)))
                 .isGreaterThan(101);
         // An interruption before the last write leaves the target marked as incomplete.
         var target = context("b", "moved");
-try {
-    var values = target.stateDirectory().stateStore();
-    StateStoreContract.write(values, "instance.json", StateStoreContract.read(values, "instance.json").replace("{", "{\"arrivingFrom\": \"file://%s\",".formatted(files.home())));
-} finally {
-    target.close();
-}
-assertThat(shared.run("cluster", "list").expect(6).err())
+        try {
+            var values = target.stateDirectory().stateStore();
+            StateStoreContract.write(
+                    values,
+                    "instance.json",
+                    StateStoreContract.read(values, "instance.json")
+                            .replace(
+                                    "{",
+                                    "{\"arrivingFrom\": \"file://%s\",".formatted(files.home())));
+        } finally {
+            target.close();
+        }
+        assertThat(shared.run("cluster", "list").expect(6).err())
                 .contains("quorate state migrate --to " + url);
         files.succeed("state", "migrate", "--to", url, "--yes");
         etcd.etcdctl("put", "key", "moved");

@@ -219,8 +219,8 @@ class EscrowTest {
                 "touch a; tar cPf ../bad.tar --transform s,a,pki/../../a, a",
                 "ln -s /etc a; tar cf ../bad.tar a",
                 "ln -s .. a; tar cf ../bad.tar a",
-"ln -s records pki; tar cf ../bad.tar pki",
-"mkdir -p pki/b; touch pki/b/c; ln -s b pki/a; tar cf ../bad.tar pki/a pki/a/c",
+                "ln -s records pki; tar cf ../bad.tar pki",
+                "mkdir -p pki/b; touch pki/b/c; ln -s b pki/a; tar cf ../bad.tar pki/a pki/a/c",
                 "truncate -s 1G a; tar cSf ../bad.tar a"
             })
     void rejectsUnsafeEntries(String script) throws Exception {

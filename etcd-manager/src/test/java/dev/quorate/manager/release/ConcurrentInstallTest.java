@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -45,8 +44,10 @@ class ConcurrentInstallTest {
         var sums = TestMachine.digest(archive) + "  etcd-v3.6.16-linux-amd64.tar.gz\n";
         mirror = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         mirror.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-        bench.with("QUORATE_ETCD_SHA256SUMS", Files.writeString(directory.resolve("SHA256SUMS"), sums));
-mirror.createContext(
+        bench.with(
+                "QUORATE_ETCD_SHA256SUMS",
+                Files.writeString(directory.resolve("SHA256SUMS"), sums));
+        mirror.createContext(
                 "/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz",
                 exchange -> {
                     downloads.incrementAndGet();

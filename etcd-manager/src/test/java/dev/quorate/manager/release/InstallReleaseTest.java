@@ -74,30 +74,31 @@ public class InstallReleaseTest {
     }
 
     @Test
-void mirrorCannotReplaceAKnownRelease() throws Exception {
-    var archive = TestMachine.archive("3.6.16");
-    bench.mirror("3.6.16", archive, TestMachine.digest(archive));
-    bench.without("QUORATE_ETCD_SHA256SUMS");
+    void mirrorCannotReplaceAKnownRelease() throws Exception {
+        var archive = TestMachine.archive("3.6.16");
+        bench.mirror("3.6.16", archive, TestMachine.digest(archive));
+        bench.without("QUORATE_ETCD_SHA256SUMS");
 
-    var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
+        var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
 
-    assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
-    assertThat(refusal).hasMessageContaining("pinned digests");
-    assertThat(bench.releases().find(WANTED)).isEmpty();
-}
+        assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
+        assertThat(refusal).hasMessageContaining("pinned digests");
+        assertThat(bench.releases().find(WANTED)).isEmpty();
+    }
 
-@Test
-void mirrorWithoutTlsNeedsAPinnedDigest() throws Exception {
-    var unknown = EtcdVersion.parse("3.6.99");
-    var archive = TestMachine.archive("3.6.99");
-    var files = bench.mirror("3.6.99", archive, TestMachine.digest(archive));
-    bench.without("QUORATE_ETCD_SHA256SUMS").with("QUORATE_ETCD_MIRROR", "http://127.0.0.1:1");
+    @Test
+    void mirrorWithoutTlsNeedsAPinnedDigest() throws Exception {
+        var unknown = EtcdVersion.parse("3.6.99");
+        var archive = TestMachine.archive("3.6.99");
+        var files = bench.mirror("3.6.99", archive, TestMachine.digest(archive));
+        bench.without("QUORATE_ETCD_SHA256SUMS").with("QUORATE_ETCD_MIRROR", "http://127.0.0.1:1");
 
-    assertThat(refusal(() -> bench.releases().install(unknown, ReleaseProgress.SILENT))).hasMessageContaining("has no TLS, and no digest of etcd-v3.6.99");
+        assertThat(refusal(() -> bench.releases().install(unknown, ReleaseProgress.SILENT)))
+                .hasMessageContaining("has no TLS, and no digest of etcd-v3.6.99");
 
-    bench.with("QUORATE_ETCD_MIRROR", files.toUri());
-    bench.releases().install(unknown, ReleaseProgress.SILENT).verify();
-}
+        bench.with("QUORATE_ETCD_MIRROR", files.toUri());
+        bench.releases().install(unknown, ReleaseProgress.SILENT).verify();
+    }
 
     @Test
     void rejectsArchiveOfOtherVersion() throws Exception {
@@ -140,7 +141,9 @@ void mirrorWithoutTlsNeedsAPinnedDigest() throws Exception {
                                 .formatted(bench.path().resolve("etcd")),
                         "  PATH: no etcd 3.6.16",
                         "  official release: %s does not exist"
-                                .formatted(bench.directory("no-mirror/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz")),
+                                .formatted(
+                                        bench.directory(
+                                                "no-mirror/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz")),
                         "  Go modules: go not found in PATH",
                         "  Debian packages: apt-cache not found in PATH");
         assertThat(refusal.remedy())

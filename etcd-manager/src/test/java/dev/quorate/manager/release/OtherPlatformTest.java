@@ -53,7 +53,7 @@ class OtherPlatformTest {
                         bench.directory("mirror"),
                         SimpleFileServer.OutputLevel.NONE);
         mirror.start();
-bench.with("QUORATE_ETCD_SHA256SUMS", folder.resolve("SHA256SUMS"));
+        bench.with("QUORATE_ETCD_SHA256SUMS", folder.resolve("SHA256SUMS"));
         bench.with("QUORATE_ETCD_MIRROR", "http://127.0.0.1:" + mirror.getAddress().getPort());
 
         EtcdBinaries downloaded;

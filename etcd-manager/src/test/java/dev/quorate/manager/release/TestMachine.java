@@ -128,9 +128,9 @@ public final class TestMachine {
                 "%s  etcd-v%s-linux-arm64.tar.gz%n%s  %s%n"
                         .formatted("0".repeat(64), version, digest, name));
         with("QUORATE_ETCD_MIRROR", mirror.toUri());
-// Replaces the digest of the real release.
-with("QUORATE_ETCD_SHA256SUMS", folder.resolve("SHA256SUMS"));
-return mirror;
+        // Replaces the digest of the real release.
+        with("QUORATE_ETCD_SHA256SUMS", folder.resolve("SHA256SUMS"));
+        return mirror;
     }
 
     public static String digest(byte[] content) throws IOException {

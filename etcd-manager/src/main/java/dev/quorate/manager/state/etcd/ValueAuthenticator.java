@@ -74,6 +74,7 @@ record ValueAuthenticator(
                 "cannot authenticate %s in the state cluster: %s"
                         .formatted(Text.printable(name), cause),
                 "The value was not used.",
-                "revoke the writer's access to the state cluster, then see \"A value is not authentic\" in the high availability guide");
+                "revoke the writer's access to the state cluster, then see \"A value is not"
+                        + " authentic\" in the high availability guide");
     }
 }
