@@ -74,24 +74,7 @@ public record EtcdReleaseService(AppContext app) {
         }
     }
 
-    /// Copies the binaries of a member of an external cluster.
-    public Installed copy(@Nullable String name, ProgressListener progress)
-            throws IOException, InterruptedException {
-        try (var cluster = app.open(name)) {
-            if (!cluster.isExternal()) {
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.CLUSTER_MANAGED,
-                        "cluster \"%s\" runs binaries that Quorate has installed"
-                                .formatted(cluster.name()),
-                        "Nothing was changed.",
-                        "quorate etcd install " + cluster.spec().version());
-            }
-            return installed(new ExternalBinaries(app, cluster).copy(progress));
-        }
-    }
-
-    private static Installed installed(EtcdBinaries binaries) {
+    public static Installed installed(EtcdBinaries binaries) {
         var digests = new LinkedHashMap<String, String>();
         binaries.digests()
                 .forEach((binary, digest) -> digests.put(binary.fileName(), digest.toString()));

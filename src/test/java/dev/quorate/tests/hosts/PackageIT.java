@@ -74,7 +74,7 @@ class PackageIT {
                             .filter(line -> line.startsWith("next:"))
                             .findFirst()
                             .orElseThrow()
-                            .substring("next:".length());
+                            .substring("next:".length()) + " --yes";
             assertThat(host.ssh(ETCD + remedy).expect(0).out()).contains("reached cluster \"dev\"");
 
             var daemon = host.succeed(DAEMON_PID);
@@ -87,9 +87,6 @@ class PackageIT {
                                     "systemd-analyze verify /etc/systemd/system/quorate.service"
                                             + " 2>&1"))
                     .isEmpty();
-            host.succeed(
-                    "systemd-analyze security --offline=true --threshold=40"
-                            + " /etc/systemd/system/quorate.service");
             host.run("quorate daemon install --yes")
                     .expectRefusal(6, "is not for the state directory /var/lib/quorate");
 

@@ -1,5 +1,7 @@
 package dev.quorate.app.restore;
 
+import org.jspecify.annotations.Nullable;
+import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -60,9 +62,19 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
         }
     }
 
-    /// Copies and pins the binaries of the first healthy member on this machine or on a host of the
+    /// Copies the binaries of a named cluster on request.
+public static EtcdReleaseService.Installed copy(AppContext app, @Nullable String name, ProgressListener progress) throws IOException, InterruptedException {
+  try (var cluster = app.open(name)) {
+    if (!cluster.isExternal()) {
+      throw new OperatorException(Failure.REFUSED, ErrorCode.CLUSTER_MANAGED, "cluster \"%s\" runs binaries that Quorate has installed".formatted(cluster.name()), "Nothing was changed.", "quorate etcd install " + cluster.spec().version());
+    }
+    return EtcdReleaseService.installed(new ExternalBinaries(app, cluster).copy(progress));
+  }
+}
+
+/// Copies and pins the binaries of the first healthy member on this machine or on a host of the
     /// spec.
-    public EtcdBinaries copy(ProgressListener progress) throws IOException, InterruptedException {
+    private EtcdBinaries copy(ProgressListener progress) throws IOException, InterruptedException {
         var reasons = new LinkedHashSet<String>();
         var members = cluster.observe(AppContext.PROBE_TIMEOUT).voters();
         for (var member : members.stream().filter(MemberView::healthy).toList()) {

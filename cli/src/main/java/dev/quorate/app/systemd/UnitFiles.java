@@ -62,6 +62,7 @@ final class UnitFiles {
         ProtectKernelLogs=yes
         ProtectKernelModules=yes
         PrivateDevices=yes
+        PrivateMounts=yes
         RestrictSUIDSGID=yes
         RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
         RestrictNamespaces=yes

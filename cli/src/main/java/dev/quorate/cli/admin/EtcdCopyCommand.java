@@ -1,5 +1,6 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.app.restore.ExternalBinaries;
 import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -29,7 +30,7 @@ public final class EtcdCopyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var copy = new EtcdReleaseService(app()).copy(option.name, terminal);
+        var copy = ExternalBinaries.copy(app(), option.name, terminal);
         terminal.print(
                 copy,
                 output.format,
