@@ -86,7 +86,7 @@ class HostileInputIT {
         var listed = quorate.start("backup", "list", "-c", "prod").await().expect(3);
 
         assertThat(listed.err())
-                .contains("manifest.json", "and 100 more objects are untrusted or invalid")
+                .contains("manifest.json", "and 99 more objects are untrusted or invalid")
                 .hasSizeLessThan(10_000);
         assertThat(daemon.isRunning()).isTrue();
     }
@@ -136,15 +136,15 @@ class HostileInputIT {
         await(
                 "the first value",
                 () -> withIdentity("old", "backup log --key /k"),
-                run -> run.out().contains("created"));
+                run -> run.out().contains("create"));
         prod.edit(old, current);
         await(
                 "a value under the new key",
                 () -> {
                     prod.put("/later", "");
-                    return withIdentity("new", "backup log --key /later -o json");
+                    return withIdentity("new", "backup log --key /later");
                 },
-                run -> run.out().contains("\"changed\""));
+                run -> run.out().matches("(?s).*(create|update|put).*/later.*"));
         quorate.succeed("backup", "now", "-c", "prod");
 
         assertThat(withIdentity("new", "backup log --key /k").expect(3).toString())

@@ -99,7 +99,10 @@ public final class RescueFuzz {
         int number = 0;
         for (var log : List.of(requests.toByteArray(), Files.readAllBytes(LOG))) {
             for (var database :
-                    List.of(SnapshotBuilder.small(), SnapshotBuilder.small().compacted(9, 9))) {
+                    List.of(
+                            SnapshotBuilder.small(),
+                            SnapshotBuilder.small().compacted(9, 9),
+                            SnapshotBuilder.small().compacted(3, 9))) {
                 var seed = new ByteArrayOutputStream();
                 seed.writeBytes(Arrays.copyOf(log, LOG_BYTES));
                 seed.writeBytes(database.pageBytes(1024).build().array());
