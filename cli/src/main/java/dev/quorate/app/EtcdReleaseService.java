@@ -1,9 +1,5 @@
 package dev.quorate.app;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
-import dev.quorate.app.restore.ExternalBinaries;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.Platform;

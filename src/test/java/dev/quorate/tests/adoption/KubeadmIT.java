@@ -60,7 +60,9 @@ class KubeadmIT {
                     .containsPattern(
                             "Copied etcd .* of process \\d+ on this machine\n +etcd +sha256:");
             run(node, "quorate daemon install --yes").expect(0);
-node.succeed("systemd-analyze security --offline=true --threshold=40 /etc/systemd/system/quorate.service");
+            node.succeed(
+                    "systemd-analyze security --offline=true --threshold=40"
+                            + " /etc/systemd/system/quorate.service");
             adoptsOverSsh(kubernetes.hosts());
             // Otherwise the daemon's first snapshot could include the objects, and the archive
             // would go untested.

@@ -70,11 +70,12 @@ class PackageIT {
                     host.ssh(ETCD + "quorate daemon install --yes").expectRefusal(15, "only root");
             var remedy =
                     refused.err()
-                            .lines()
-                            .filter(line -> line.startsWith("next:"))
-                            .findFirst()
-                            .orElseThrow()
-                            .substring("next:".length()) + " --yes";
+                                    .lines()
+                                    .filter(line -> line.startsWith("next:"))
+                                    .findFirst()
+                                    .orElseThrow()
+                                    .substring("next:".length())
+                            + " --yes";
             assertThat(host.ssh(ETCD + remedy).expect(0).out()).contains("reached cluster \"dev\"");
 
             var daemon = host.succeed(DAEMON_PID);

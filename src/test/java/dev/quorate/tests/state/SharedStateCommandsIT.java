@@ -200,9 +200,21 @@ class SharedStateCommandsIT {
         a.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
         var key = "/replay/data/clusters/prod/cluster.yaml";
         var unencrypted = state.get(key);
-var spec = Files.readString(a.home().resolve("clusters/prod/cluster.yaml")).replace("  backup:\n", "  backup:\n    encryption: {recipients: [%s]}\n".formatted(shell("age-keygen -y " + state.identity())));
-a.succeed("cluster", "apply", "-c", "prod", "-f", Files.writeString(directory.resolve("prod.yaml"), spec).toString(), "--yes");
-var stored = shell("find backups -type f | sort");
+        var spec =
+                Files.readString(a.home().resolve("clusters/prod/cluster.yaml"))
+                        .replace(
+                                "  backup:\n",
+                                "  backup:\n    encryption: {recipients: [%s]}\n"
+                                        .formatted(shell("age-keygen -y " + state.identity())));
+        a.succeed(
+                "cluster",
+                "apply",
+                "-c",
+                "prod",
+                "-f",
+                Files.writeString(directory.resolve("prod.yaml"), spec).toString(),
+                "--yes");
+        var stored = shell("find backups -type f | sort");
 
         state.put(key, unencrypted);
 

@@ -1,11 +1,10 @@
 package dev.quorate.app.restore;
 
-import org.jspecify.annotations.Nullable;
-import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
+import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -16,6 +15,8 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -63,16 +64,24 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
     }
 
     /// Copies the binaries of a named cluster on request.
-public static EtcdReleaseService.Installed copy(AppContext app, @Nullable String name, ProgressListener progress) throws IOException, InterruptedException {
-  try (var cluster = app.open(name)) {
-    if (!cluster.isExternal()) {
-      throw new OperatorException(Failure.REFUSED, ErrorCode.CLUSTER_MANAGED, "cluster \"%s\" runs binaries that Quorate has installed".formatted(cluster.name()), "Nothing was changed.", "quorate etcd install " + cluster.spec().version());
+    public static EtcdReleaseService.Installed copy(
+            AppContext app, @Nullable String name, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var cluster = app.open(name)) {
+            if (!cluster.isExternal()) {
+                throw new OperatorException(
+                        Failure.REFUSED,
+                        ErrorCode.CLUSTER_MANAGED,
+                        "cluster \"%s\" runs binaries that Quorate has installed"
+                                .formatted(cluster.name()),
+                        "Nothing was changed.",
+                        "quorate etcd install " + cluster.spec().version());
+            }
+            return EtcdReleaseService.installed(new ExternalBinaries(app, cluster).copy(progress));
+        }
     }
-    return EtcdReleaseService.installed(new ExternalBinaries(app, cluster).copy(progress));
-  }
-}
 
-/// Copies and pins the binaries of the first healthy member on this machine or on a host of the
+    /// Copies and pins the binaries of the first healthy member on this machine or on a host of the
     /// spec.
     private EtcdBinaries copy(ProgressListener progress) throws IOException, InterruptedException {
         var reasons = new LinkedHashSet<String>();

@@ -1,7 +1,6 @@
 package dev.quorate.cli.admin;
 
 import dev.quorate.app.restore.ExternalBinaries;
-import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
