@@ -20,15 +20,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
+import java.util.UUID;
 
 /// Tests drills that are killed or whose scratch cluster does not match the backup.
 @Tag("full")
 class DrillIT {
     private static final String VERSION = "3.6.16";
+
+    /// Root runs etcdutl as another user, who can read only this directory.
+    private static final Path PUBLIC = Path.of("/tmp", "drill-tool-" + UUID.randomUUID());
+
     private static final Path PROGRAMS = programs();
 
     /// While this file exists, etcdutl restores it instead of the file that it was given.
-    private static final Path SUBSTITUTE = PROGRAMS.resolve("other.db");
+    private static final Path SUBSTITUTE = PUBLIC.resolve("other.db");
 
     @RegisterExtension
     private static final Quorate QUORATE =
@@ -45,6 +50,8 @@ class DrillIT {
             var real = EtcdTestBinaries.of(VERSION).directory();
             var directory =
                     Files.createTempDirectory(Path.of("target"), "drill-tool-").toRealPath();
+            share(Files.createDirectory(PUBLIC));
+            share(Files.copy(real.resolve("etcdutl"), PUBLIC.resolve("etcdutl")));
             for (var program : new String[] {"etcd", "etcdctl"}) {
                 Files.createSymbolicLink(directory.resolve(program), real.resolve(program));
             }
@@ -55,16 +62,21 @@ class DrillIT {
                             #!/bin/sh
                             if [ -f %1$s/other.db ] && [ "$1 $2" = "snapshot restore" ]; then
                                 shift 3
-                                exec %2$s/etcdutl snapshot restore %1$s/other.db "$@"
+                                exec %1$s/etcdutl snapshot restore %1$s/other.db "$@"
                             fi
-                            exec %2$s/etcdutl "$@"
+                            exec %1$s/etcdutl "$@"
                             """
-                                    .formatted(directory, real.toAbsolutePath()));
+                                    .formatted(PUBLIC));
             Files.setPosixFilePermissions(tool, PosixFilePermissions.fromString("rwxr-xr-x"));
             return directory;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private static void share(Path path) throws IOException {
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
+        path.toFile().deleteOnExit();
     }
 
     @BeforeAll
@@ -131,6 +143,7 @@ class DrillIT {
                 "--to-file",
                 SUBSTITUTE.toString(),
                 "--yes");
+        share(SUBSTITUTE);
         try {
             var drill =
                     QUORATE.run(
@@ -145,7 +158,7 @@ class DrillIT {
                             .expect(13)
                             .json();
             assertThat(drill.path("passed").asBoolean()).isFalse();
-            assertThat(drill.path("problem").asString()).isNotEmpty();
+            assertThat(drill.path("problem").asString()).isNotEmpty().doesNotContain("etcdutl");
         } finally {
             Files.delete(SUBSTITUTE);
         }
