@@ -129,6 +129,33 @@ class S3EnvironmentIT {
     }
 
     @Test
+    void namedProfileTakesPrecedenceOverVariables() throws Exception {
+        profiles(
+                """
+                [profile second]
+                aws_access_key_id = AKIASECOND
+                aws_secret_access_key = second-secret
+                endpoint_url = %s
+                ca_bundle = %s
+                """
+                        .formatted(tls.endpoint(), certificate.pemFile()));
+        var variables = KEYS + "AWS_ENDPOINT_URL=http://" + dead;
+        var command = "backup list --store s3://backups/empty --s3-path-style --s3-profile ";
+
+        run(variables, command + "second").expect(0);
+        var missing =
+                run(
+                        variables.replace("http://" + dead, server.endpoint().toString()),
+                        command + "third");
+
+        assertThat(tls.requests())
+                .isNotEmpty()
+                .allSatisfy(request ->
+                        assertThat(request.headers().toString()).contains("Credential=AKIASECOND"));
+        assertThat(missing.err()).contains("the profile \"third\" does not exist");
+    }
+
+    @Test
     void assumesRoleThroughProxyWithCaBundleOfProfile() throws Exception {
         roleProfile(StsServer.ROLE);
 

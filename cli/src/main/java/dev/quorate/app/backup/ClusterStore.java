@@ -79,6 +79,10 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
                 arguments.add("--s3-path-style");
             }
             s3.caFile().ifPresent(file -> arguments.addAll(List.of("--s3-ca", file.toString())));
+            s3.profile().ifPresent(name -> arguments.addAll(List.of("--s3-profile", name)));
+            s3.kmsKeyId().ifPresent(id -> arguments.addAll(List.of("--s3-kms-key-id", id)));
+            s3.storageClass()
+                    .ifPresent(name -> arguments.addAll(List.of("--s3-storage-class", name)));
         }
         return arguments;
     }

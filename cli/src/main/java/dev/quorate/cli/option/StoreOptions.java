@@ -50,10 +50,28 @@ public final class StoreOptions {
             description = "PEM file of CA certificates to trust for S3, instead of the JDK's.")
     @Nullable String ca;
 
+    @Option(
+            names = "--s3-profile",
+            paramLabel = "NAME",
+            description = "AWS profile for --store, instead of the AWS_* variables.")
+    @Nullable String profile;
+
+    @Option(
+            names = "--s3-kms-key-id",
+            paramLabel = "KEY",
+            description = "KMS key with which S3 encrypts new objects.")
+    @Nullable String kmsKeyId;
+
+    @Option(
+            names = "--s3-storage-class",
+            paramLabel = "CLASS",
+            description = "S3 storage class of new objects.")
+    @Nullable String storageClass;
+
     /// Returns the address given with `--store`, if any.
     public Optional<StoreAddress> address(CommandLine commandLine) {
         if (store == null) {
-            if (endpoint != null || region != null || pathStyle || ca != null) {
+            if (arguments().stream().anyMatch(argument -> argument.startsWith("--s3-"))) {
                 throw new ParameterException(commandLine, "--s3-* options require --store");
             }
             return Optional.empty();
@@ -62,10 +80,14 @@ public final class StoreOptions {
                 StoreAddress.parse(
                         store,
                         StoreAddress.Options.parse(
-                                Optional.ofNullable(endpoint),
-                                Optional.ofNullable(region),
-                                pathStyle,
-                                Optional.ofNullable(ca))));
+                                        Optional.ofNullable(endpoint),
+                                        Optional.ofNullable(region),
+                                        pathStyle,
+                                        Optional.ofNullable(ca))
+                                .with(
+                                        Optional.ofNullable(profile),
+                                        Optional.ofNullable(kmsKeyId),
+                                        Optional.ofNullable(storageClass))));
     }
 
     /// Returns the given options as command-line arguments.
@@ -78,6 +100,9 @@ public final class StoreOptions {
             arguments.add("--s3-path-style");
         }
         add(arguments, "--s3-ca", ca);
+        add(arguments, "--s3-profile", profile);
+        add(arguments, "--s3-kms-key-id", kmsKeyId);
+        add(arguments, "--s3-storage-class", storageClass);
         return arguments;
     }
 

@@ -33,6 +33,9 @@ class SchemaTest {
                                   endpoint: https://s3.example.com
                                   region: eu-1
                                   pathStyle: true
+                                  profile: backups
+                                  kmsKeyId: alias/etcd
+                                  storageClass: STANDARD_IA
                                   caFile: /etc/ssl/ca.pem\
                             """)
                     .with(

@@ -17,6 +17,7 @@ import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -54,6 +55,9 @@ final class S3Bucket implements AutoCloseable {
     private final String prefix;
     private final StoreSettings settings;
     private final S3Failures failures;
+    private final @Nullable String kmsKeyId;
+    private final @Nullable ServerSideEncryption encryption;
+    private final @Nullable String storageClass;
     private final S3Connection connection;
     private final ReentrantLock lock = new ReentrantLock();
     private Optional<S3Client> completionClient = Optional.empty();
@@ -65,6 +69,9 @@ final class S3Bucket implements AutoCloseable {
         this.prefix = address.prefix().isEmpty() ? "" : address.prefix() + "/";
         this.settings = settings;
         this.failures = connection.failures();
+        this.kmsKeyId = address.options().kmsKeyId().orElse(null);
+        this.encryption = kmsKeyId == null ? null : ServerSideEncryption.AWS_KMS;
+        this.storageClass = address.options().storageClass().orElse(null);
     }
 
     /// Lists one page of at most `keysMax` objects under a folder.
@@ -152,7 +159,12 @@ final class S3Bucket implements AutoCloseable {
                 () ->
                         client.putObject(
                                 request -> {
-                                    request.bucket(bucket).key(prefix + name).contentMD5(digest);
+                                    request.bucket(bucket)
+                                            .key(prefix + name)
+                                            .contentMD5(digest)
+                                            .serverSideEncryption(encryption)
+                                            .ssekmsKeyId(kmsKeyId)
+                                            .storageClass(storageClass);
                                     if (ifAbsent) {
                                         request.ifNoneMatch(ANY);
                                     }
@@ -169,8 +181,12 @@ final class S3Bucket implements AutoCloseable {
                 S3Operation.PUT,
                 name,
                 () ->
-                        client.createMultipartUpload(
-                                        request -> request.bucket(bucket).key(prefix + name))
+                        client.createMultipartUpload(request ->
+                                        request.bucket(bucket)
+                                                .key(prefix + name)
+                                                .serverSideEncryption(encryption)
+                                                .ssekmsKeyId(kmsKeyId)
+                                                .storageClass(storageClass))
                                 .uploadId());
     }
 

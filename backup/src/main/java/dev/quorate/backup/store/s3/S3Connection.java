@@ -7,6 +7,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.s3.S3Settings.Setting;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddressParser;
 
 import org.jspecify.annotations.Nullable;
 
@@ -119,8 +120,12 @@ final class S3Connection implements AutoCloseable {
                                         routes,
                                         socketTimeout,
                                         !settings.plaintext() || options.caFile().isPresent()))
-                        .overrideConfiguration(timeouts(settings.store()));
-        options.endpoint().ifPresent(builder::endpointOverride);
+                        .overrideConfiguration(configuration());
+        // The SDK finds the endpoint of the environment itself, and would prefer it to a profile's.
+        settings.endpoint()
+                .filter(_ -> options.endpoint().isPresent() || settings.namesProfile())
+                .ifPresent(
+                        url -> builder.endpointOverride(StoreAddressParser.endpoint(url.value())));
         var client = builder.build();
         opened.add(client);
         return client;
@@ -134,7 +139,7 @@ final class S3Connection implements AutoCloseable {
                         .credentialsProvider(signer)
                         .httpClientBuilder(
                                 httpClient(stsRoutes, settings.store().attemptTimeout(), true))
-                        .overrideConfiguration(timeouts(settings.store()))
+                        .overrideConfiguration(configuration())
                         .build();
         opened.add(client);
         return client;
@@ -158,13 +163,14 @@ final class S3Connection implements AutoCloseable {
         }
     }
 
-    private static ClientOverrideConfiguration timeouts(StoreSettings settings) {
+    private ClientOverrideConfiguration configuration() {
         return ClientOverrideConfiguration.builder()
-                .apiCallAttemptTimeout(settings.attemptTimeout())
-                .apiCallTimeout(settings.callTimeout())
+                .defaultProfileName(settings.address().options().profile().orElse(null))
+                .apiCallAttemptTimeout(settings.store().attemptTimeout())
+                .apiCallTimeout(settings.store().callTimeout())
                 .retryStrategy(
                         AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                                .maxAttempts(settings.attempts())
+                                .maxAttempts(settings.store().attempts())
                                 .build())
                 .build();
     }

@@ -70,20 +70,26 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
 
     private boolean hasKeys() {
         return settings.store().keys().isPresent()
-                || SdkSystemSetting.AWS_ACCESS_KEY_ID
-                        .getStringValue()
-                        .filter(key -> !key.isEmpty())
-                        .isPresent();
+                || (!settings.namesProfile()
+                        && SdkSystemSetting.AWS_ACCESS_KEY_ID
+                                .getStringValue()
+                                .filter(key -> !key.isEmpty())
+                                .isPresent());
     }
 
     private boolean hasToken() {
-        return settings.variable(TOKEN_FILE).isPresent()
+        return !settings.namesProfile()
+                && settings.variable(TOKEN_FILE).isPresent()
                 && settings.property(settings.profile(), "role_arn").isEmpty();
     }
 
-    /// A profile may hold only a region. A profile that is named but missing is an error.
+    /// A profile may hold only a region. A profile that is named but missing is an error. The
+    /// profile of an address never falls back to the credentials of another store.
     private boolean hasProfile() {
         var name = settings.profile();
+        if (settings.namesProfile()) {
+            return true;
+        }
         return settings.profiles().profile(name).isEmpty()
                 ? !name.equals("default")
                 : Stream.of("role_arn", "aws_access_key_id", "credential_process", "sso_account_id")

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /// The connection settings of a store and the origin of each. A flag or the spec takes precedence
-/// over a variable, and a variable over the AWS profile.
+/// over a variable, and a variable over the AWS profile, unless the address names the profile.
 record S3Settings(
         StoreAddress.S3 address,
         StoreSettings store,
@@ -81,7 +81,11 @@ record S3Settings(
     }
 
     String profile() {
-        return variable("AWS_PROFILE").orElse("default");
+        return address.options().profile().or(() -> variable("AWS_PROFILE")).orElse("default");
+    }
+
+    boolean namesProfile() {
+        return address.options().profile().isPresent();
     }
 
     Optional<String> property(String profile, String name) {
@@ -95,15 +99,19 @@ record S3Settings(
     private Optional<Setting> find(
             Optional<?> given, String flag, String field, String property, String... names) {
         var found = given.map(value -> new Setting(value.toString(), option(flag, field)));
-        for (var name : names) {
-            found = found.or(() -> variable(name).map(value -> new Setting(value, name)));
-        }
-        return found.or(() ->
+        var inProfile =
                 property(profile(), property)
                         .map(value ->
                                 new Setting(
                                         value,
                                         "%s of the AWS profile \"%s\""
-                                                .formatted(property, profile()))));
+                                                .formatted(property, profile())));
+        if (namesProfile()) {
+            found = found.or(() -> inProfile);
+        }
+        for (var name : names) {
+            found = found.or(() -> variable(name).map(value -> new Setting(value, name)));
+        }
+        return found.or(() -> inProfile);
     }
 }

@@ -152,7 +152,19 @@ public final class BackupDecoder {
                         BackupDecoder::region,
                         "use a region name, for example eu-central-1"),
                 s3.optional("pathStyle", Scalar::asBoolean, "use true or false").orElse(false),
-                s3.optional("caFile", BackupDecoder::caFile, "use the path of a PEM file"));
+                s3.optional("caFile", BackupDecoder::caFile, "use the path of a PEM file"),
+                s3.optional(
+                        "profile",
+                        value -> StoreAddressParser.profile(value.text()),
+                        "use a profile of ~/.aws/config"),
+                s3.optional(
+                        "kmsKeyId",
+                        value -> StoreAddressParser.kmsKeyId(value.text()),
+                        "use a key's ID, ARN or alias"),
+                s3.optional(
+                        "storageClass",
+                        value -> StoreAddressParser.storageClass(value.text()),
+                        "use a storage class, for example STANDARD_IA"));
     }
 
     private static String region(Scalar value) {

@@ -265,6 +265,9 @@ public final class SpecWriter {
                 s3.options().region().ifPresent(region -> field(3, "region", region));
                 literal(3, "pathStyle", Boolean.toString(s3.options().pathStyle()));
                 s3.options().caFile().ifPresent(file -> field(3, "caFile", file.toString()));
+                s3.options().profile().ifPresent(name -> field(3, "profile", name));
+                s3.options().kmsKeyId().ifPresent(id -> field(3, "kmsKeyId", id));
+                s3.options().storageClass().ifPresent(name -> field(3, "storageClass", name));
             }
         }
     }

@@ -53,16 +53,54 @@ public sealed interface StoreAddress {
     /// @param endpoint scheme, host and port only
     /// @param pathStyle true to put the bucket in the URL path instead of the host name
     /// @param caFile a PEM file of CA certificates to trust instead of the JDK's
+    /// @param profile the AWS profile, which takes precedence over the `AWS_*` variables
+    /// @param kmsKeyId the KMS key with which the server encrypts new objects
+    /// @param storageClass the storage class of new objects
     record Options(
             Optional<URI> endpoint,
             Optional<String> region,
             boolean pathStyle,
-            Optional<Path> caFile) {
+            Optional<Path> caFile,
+            Optional<String> profile,
+            Optional<String> kmsKeyId,
+            Optional<String> storageClass) {
         public static final Options NONE =
                 new Options(Optional.empty(), Optional.empty(), false, Optional.empty());
 
         private static final Pattern LOOPBACK =
                 Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
+
+        public Options(
+                Optional<URI> endpoint,
+                Optional<String> region,
+                boolean pathStyle,
+                Optional<Path> caFile) {
+            this(
+                    endpoint,
+                    region,
+                    pathStyle,
+                    caFile,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
+        }
+
+        /// Validates and sets the profile and the settings of new objects.
+        ///
+        /// @throws OperatorException (bad input) if a value is invalid
+        public Options with(
+                Optional<String> profile,
+                Optional<String> kmsKeyId,
+                Optional<String> storageClass) {
+            return new Options(
+                    endpoint,
+                    region,
+                    pathStyle,
+                    caFile,
+                    profile.map(StoreAddressParser::profile),
+                    kmsKeyId.map(StoreAddressParser::kmsKeyId),
+                    storageClass.map(StoreAddressParser::storageClass));
+        }
 
         /// Returns true if traffic to the store leaves this machine without TLS.
         public boolean isRemotePlaintext() {

@@ -115,12 +115,36 @@ public final class StoreAddressParser {
         return Path.of(file);
     }
 
+    public static String profile(String name) {
+        return matching(
+                name, "[\\w.@+=,:/-]{1,128}", "profile name", "use a profile of ~/.aws/config");
+    }
+
+    public static String kmsKeyId(String id) {
+        return matching(id, "[\\w.:/-]{1,2048}", "KMS key", "use a key's ID, ARN or alias");
+    }
+
+    /// Rejects the archive classes, whose objects cannot be read without a restore request.
+    public static String storageClass(String name) {
+        return matching(
+                name,
+                "(?!GLACIER$|DEEP_ARCHIVE$)[A-Z][A-Z0-9_-]{0,62}",
+                "storage class for backups",
+                "use a class that can be read immediately, for example STANDARD_IA");
+    }
+
+    private static String matching(String text, String pattern, String what, String remedy) {
+        if (!text.matches(pattern)) {
+            throw invalid("'%s' is not a valid %s".formatted(Text.printable(text), what), remedy);
+        }
+        return text;
+    }
+
     private static StoreAddress directory(String text, Options options) {
         if (!options.equals(Options.NONE)) {
             throw invalid(
                     "the store %s is a directory, but S3 options were given".formatted(text),
-                    "remove --s3-endpoint, --s3-region, --s3-path-style and --s3-ca, or use an"
-                            + " s3:// store");
+                    "remove the --s3-* options, or use an s3:// store");
         }
         var path = text.substring(FILE_SCHEME.length());
         if (!path.startsWith("/")) {

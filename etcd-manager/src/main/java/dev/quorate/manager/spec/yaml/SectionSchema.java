@@ -149,7 +149,14 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
     public static final SectionSchema S3 =
             new SectionSchema(
                     "spec.backup.s3",
-                    List.of("endpoint", "region", "pathStyle", "caFile"),
+                    List.of(
+                            "endpoint",
+                            "region",
+                            "pathStyle",
+                            "caFile",
+                            "profile",
+                            "kmsKeyId",
+                            "storageClass"),
                     Map.of());
 
     public static final SectionSchema RETENTION =
