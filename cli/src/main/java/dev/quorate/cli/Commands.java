@@ -1,5 +1,6 @@
 package dev.quorate.cli;
 
+import dev.quorate.cli.backup.BackupAcceptLossCommand;
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonNotifyTestCommand;
@@ -304,6 +305,7 @@ final class Commands {
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),
                 new Verb("release", BackupReleaseCommand::new),
+new Verb("accept-loss", BackupAcceptLossCommand::new),
                 new Verb("window", BackupWindowCommand::new),
                 new Verb("log", BackupLogCommand::new),
                 new Verb("find", BackupFindCommand::new),

@@ -118,7 +118,7 @@ final class HelpLayout {
                                     new Group("Point-in-time recovery", "window log find archive"),
                                     new Group(
                                             "Schedules and retention",
-                                            "schedule prune hold release")));
+                                            "schedule prune hold release accept-loss")));
 
     /// The commands that call `ClusterOption.required()`. picocli cannot tell, because all commands
     /// share one `-c` option.
@@ -152,6 +152,7 @@ final class HelpLayout {
                     "backup prune",
                     "backup hold",
                     "backup release",
+"backup accept-loss",
                     "backup schedule pause",
                     "backup schedule resume",
                     "backup schedule run",

@@ -28,7 +28,9 @@ final class BackupSupervisor implements AutoCloseable {
 
     private static final Duration ESCROW_INTERVAL = Duration.ofSeconds(5);
 
-    private final AutomationService automation;
+    private static final Duration INVENTORY_INTERVAL = Duration.ofSeconds(30);
+
+private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
     private final Map<String, Monitoring> monitoring = new ConcurrentHashMap<>();
@@ -65,8 +67,8 @@ final class BackupSupervisor implements AutoCloseable {
                                         () ->
                                                 activity.record(
                                                         collector.lastView(), streaming(name))),
-                                Worker.periodic(
-                                        "escrow",
+                                Worker.periodic("inventory", name, INVENTORY_INTERVAL, () -> automation.checkInventory(cluster)),
+Worker.periodic("escrow",
                                         name,
                                         ESCROW_INTERVAL,
                                         () -> automation.updateEscrow(cluster)),

@@ -45,6 +45,8 @@ class StoredFormatsTest {
                     "manager.control.EndpointsHook$LastRun",
                     "manager.observe.KnownMembers",
                     "backup.status.RepositorySummary",
+"backup.status.StoreInventory",
+"backup.status.StoreInventory$Pruned",
                     "manager.plan.model.RemediationState$Suspensions",
                     "manager.release.ReleaseRecord",
                     "manager.release.install.BinaryInfoCache$CacheFile",

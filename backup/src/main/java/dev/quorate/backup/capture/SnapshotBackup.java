@@ -317,7 +317,8 @@ public final class SnapshotBackup {
                                 cluster.name(),
                                 record.uid(),
                                 lineage,
-                                SpecWriter.yaml(cluster.spec()),
+                                // The arguments of a hook may be secret, and this is not encrypted.
+SpecWriter.yaml(cluster.spec().withEndpointsHook(List.of())),
                                 membership.members().stream()
                                         .map(member ->
                                                 new ClusterManifest.Member(

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 ///
 /// @param uid the UID of the cluster that owns the repository
 /// @param lineage the lineage that new backups are added to
-/// @param spec the spec as YAML
+/// @param spec the spec as YAML, without hooks
 /// @param caCertificates the `peer` and `client` CA certificates as PEM
 public record ClusterManifest(
         String cluster,

@@ -1,5 +1,6 @@
 package dev.quorate.backup.repository;
 
+import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -66,7 +67,10 @@ public record FencedStore(BackupStore store, String cluster, VerifyingKey key)
     }
 
     @Override
-    public void close() {
+public StoreProtection protection() throws IOException { return store.protection(); }
+
+@Override
+public void close() {
         store.close();
     }
 }

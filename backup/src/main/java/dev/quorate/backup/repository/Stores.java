@@ -1,5 +1,6 @@
 package dev.quorate.backup.repository;
 
+import dev.quorate.backup.store.s3.PastS3Store;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.fs.DirectoryFiles;
@@ -22,7 +23,8 @@ public final class Stores {
     public static BackupStore open(StoreAddress address, StoreSettings settings) {
         return switch (address) {
             case StoreAddress.Directory(var path) -> new DirectoryStore(path, settings);
-            case StoreAddress.S3 s3 -> new S3Store(s3, settings);
+            case StoreAddress.S3 s3 when s3.time().isPresent() -> new PastS3Store(s3, s3.time().get(), settings);
+case StoreAddress.S3 s3 -> new S3Store(s3, settings);
         };
     }
 

@@ -1,5 +1,8 @@
 package dev.quorate.backup.retention;
 
+import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import java.util.Optional;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -42,6 +45,7 @@ public final class Pruner {
     private final SigningKey key;
     private final RetentionPolicy policy;
     private final InstantSource clock;
+private Optional<StoredClusterState> state = Optional.empty();
 
     public Pruner(
             BackupRepository backups,
@@ -56,7 +60,13 @@ public final class Pruner {
         this.clock = clock;
     }
 
-    /// The result of a prune.
+    /// Records removals in the cluster's state, so that they are not reported as a loss.
+public Pruner recordingIn(StoredClusterState cluster) {
+state = Optional.of(cluster);
+return this;
+}
+
+/// The result of a prune.
     ///
     /// @param bytes the total size of the removed objects
     /// @param postponed the number of expired backups left for a later run
@@ -194,7 +204,10 @@ public final class Pruner {
         // longer reported.
         removal.requireRetained();
         recordGaps(plan, before);
-        var removed = removal.remove(plan.expired());
+        if (state.isPresent() && !plan.expired().isEmpty()) {
+StoreInventory.pruning(state.get(), plan.expired());
+}
+var removed = removal.remove(plan.expired());
         var segments = removal.remove(log, plan.log().removed());
         long orphanBytes = 0;
         for (var orphan : plan.orphans()) {

@@ -61,6 +61,9 @@ public interface BackupStore extends AutoCloseable {
         return Optional.empty();
     }
 
-    @Override
-    void close();
+    /// Asks the store what it keeps of objects that are deleted or overwritten.
+default StoreProtection protection() throws IOException { return StoreProtection.NONE; }
+
+@Override
+void close();
 }

@@ -1,5 +1,6 @@
 package dev.quorate.app.automation;
 
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -257,7 +258,20 @@ public record AutomationService(
         }
     }
 
-    /// Returns the recorder of a cluster's backup results, which rescans the repository as needed.
+    /// Scans the repository if its newest backup has changed, or if no job has caused a scan for an hour.
+public void checkInventory(StoredClusterState state) throws InterruptedException {
+try (var cluster = open(state); var store = ClusterStore.open(directory, cluster)) {
+var last = StoreInventory.read(state).filter(each -> each.store().equals(store.address().identity()));
+if (last.isPresent() && (Duration.between(last.get().at(), clock.instant()).abs().toHours() > 0
+  || (last.get().loss().isEmpty() && last.get().newestChanged(store.store())))) {
+jobs.scanner().scan(cluster);
+}
+} catch (IOException | RuntimeException e) {
+LOG.atDebug().log("cannot check the backup store of {}", state.name(), e);
+}
+}
+
+/// Returns the recorder of a cluster's backup results, which rescans the repository as needed.
     public BackupResultRecorder backupResults(StoredClusterState state) {
         return new BackupResultRecorder(
                 state,

@@ -54,7 +54,8 @@ public record Doctor(AppContext app) {
         results.add(
                 Thresholds.programs(
                         PROGRAMS, PROGRAMS.stream().filter(name -> !present(name)).toList()));
-        return new Report(results, CheckStatus.worst(results));
+        results.addAll(StoreCheck.run(app));
+return new Report(results, CheckStatus.worst(results));
     }
 
     private static CheckResult nativeLibrary() {

@@ -1,5 +1,6 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -156,7 +157,7 @@ public final class Jobs {
                 .max(Comparator.comparing(Backup::id));
     }
 
-    /// Lists the store and saves a [RepositorySummary] and a [StoreListing].
+    /// Lists the store and saves a [RepositorySummary], a [StoreListing] and a [StoreInventory].
     ///
     /// @throws OperatorException if the store is unreachable
     public void scan(Cluster cluster) throws IOException, InterruptedException {
@@ -172,11 +173,21 @@ public final class Jobs {
     }
 
     /// Like [#scan], but does not wait for other scans.
-    public static void scanNow(StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
-            throws IOException {
+    public static StoreInventory scanNow(StateDirectory stateDirectory, Cluster cluster, InstantSource clock) throws IOException {
+var inventory = scanOnce(stateDirectory, cluster, clock);
+if (inventory.loss().isPresent()) {
+// A listing is not atomic, and may have overlapped with pruning.
+inventory = scanOnce(stateDirectory, cluster, clock);
+}
+inventory.write(cluster.state());
+return inventory;
+}
+
+private static StoreInventory scanOnce(StateDirectory stateDirectory, Cluster cluster, InstantSource clock) throws IOException {
         var key = cluster.pki().signer().verifyingKey();
         try (var opened = ClusterStore.open(stateDirectory, cluster)) {
-            // Take the time first: objects that are uploaded during the listing may be missing from
+            var baseline = StoreInventory.Baseline.read(cluster.state(), opened.address().identity());
+// Take the time first: objects that are uploaded during the listing may be missing from
             // it.
             var listedAt = clock.instant();
             var catalog = opened.repository().catalog();
@@ -190,6 +201,7 @@ public final class Jobs {
             RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());
             StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
+return baseline.compare(opened.store(), catalog, log, key, listedAt);
         }
     }
 

@@ -23,8 +23,7 @@ record PruneJob(StateDirectory stateDirectory, InstantSource clock) implements J
                             opened.repository(),
                             opened.log(cluster),
                             cluster.pki().signer(),
-                            ClusterStore.retention(cluster),
-                            clock);
+                            ClusterStore.retention(cluster), clock).recordingIn(cluster.state());
             task.begin().begin();
             var done = pruner.run(task::checkLockAndYield);
             if (done.equals(Pruner.Result.NOTHING)) {

@@ -160,10 +160,10 @@ public record ManagerRecovery(
                                 .filter(found -> found.updatedAt().isAfter(signed.writtenAt()));
         var spec =
                 later.map(found -> reader.readStored("cluster.json", found.spec()).orThrow())
-                        .orElse(escrowed);
+                        .orElse(escrowed).withEndpointsHook(escrowed.endpointsHook());
         var configured =
                 spec.backup().store().orElse(new StoreAddress.Directory(directory.store()));
-        spec = configured.equals(address) ? spec : spec.withStore(address);
+        spec = configured.equals(address.asOf(Optional.empty())) ? spec : spec.withStore(address);
         directory.sharing().requireSafe(spec);
         return new Candidate(escrow, escrowed, spec, later);
     }
@@ -228,7 +228,7 @@ public record ManagerRecovery(
             throws IOException, InterruptedException {
         var directory = app.stateDirectory();
         try (var cluster = app.open(candidate.spec().name());
-                var store = ClusterStore.open(directory, cluster)) {
+                var store = ClusterStore.open(directory, cluster, address.time().map(_ -> address))) {
             var signed = candidate.escrow().signed();
             if (store.repository().escrow().newest(signed.signer(), cluster.record().createdAt())
                     > signed.sequence()) {
@@ -236,7 +236,11 @@ public record ManagerRecovery(
                         "escrow.age was replaced with an older copy; look for a newer version in"
                                 + " the store");
             }
-            Jobs.scanNow(directory, cluster, app.clock());
+            if (address.time().isPresent()) {
+warnings.add("the spec names the store as it is now; set another backup.store before you start the daemon");
+} else {
+Jobs.scanNow(directory, cluster, app.clock());
+}
             var service = new StatusService(app);
             var seen = service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
             var differences = new EscrowDifferences(cluster, seen);
@@ -247,7 +251,7 @@ public record ManagerRecovery(
             } else if (!seen.has(Condition.Type.ESCROW_OUTDATED)) {
                 return seen;
             }
-            new EscrowService(directory, app.clock()).updateAll(progress);
+            if (address.time().isEmpty()) { new EscrowService(directory, app.clock()).updateAll(progress); }
             return service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
         }
     }

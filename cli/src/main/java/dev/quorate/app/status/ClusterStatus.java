@@ -42,7 +42,9 @@ public record ClusterStatus(
     public record QuorumStatus(int voters, int healthy, int required, int failureTolerance) {}
 
     /// The address of the backup store, and whether new backups are encrypted.
-    public record BackupTarget(String store, boolean encrypted) {}
+    ///
+    /// @param protection as of the last scan, such as `versioned, locked for 30 days`
+public record BackupTarget(String store, boolean encrypted, String protection) {}
 
     /// The earliest expiry among the cluster's certificates in the state directory.
     public record Certificates(Optional<String> earliestExpiry) {}

@@ -41,7 +41,8 @@ public record Condition(
         UNREACHABLE("Unreachable", Severity.CRITICAL),
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),
         ALARM("Alarm", Severity.CRITICAL),
-        RPO_MISSED("RpoMissed", Severity.CRITICAL),
+        BACKUPS_MISSING("BackupsMissing", Severity.CRITICAL),
+RPO_MISSED("RpoMissed", Severity.CRITICAL),
         RTO_MISSED("RtoMissed", Severity.CRITICAL),
         DATA_MISMATCH("DataMismatch", Severity.DEGRADED),
         LIFECYCLE_INCOMPLETE("LifecycleIncomplete", Severity.DEGRADED),
@@ -116,7 +117,7 @@ public record Condition(
     /// Returns whether backups fail or may not be restorable.
     public boolean concernsBackups() {
         return switch (type) {
-            case RPO_MISSED, STORE_UNREACHABLE, ARCHIVE_FAILING, DRILL_FAILED -> true;
+            case BACKUPS_MISSING, RPO_MISSED, STORE_UNREACHABLE, ARCHIVE_FAILING, DRILL_FAILED -> true;
             case JOB_FAILING -> !subject.equals(JobType.DEFRAG.text());
             default -> false;
         };

@@ -1,5 +1,7 @@
 package dev.quorate.app.status;
 
+import dev.quorate.backup.store.StoreProtection;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -116,7 +118,8 @@ public record StatusService(AppContext app) {
                 MemberStatus.of(view, diagnosis.stopped()),
                 new ClusterStatus.BackupTarget(
                         ClusterStore.address(app.stateDirectory(), cluster).toString(),
-                        !cluster.spec().backup().recipients().isEmpty()),
+                        !cluster.spec().backup().recipients().isEmpty(),
+StoreCondition.inventory(cluster.state(), cluster.spec()).map(StoreInventory::protection).orElse(StoreProtection.UNKNOWN).text()),
                 recovery,
                 new ClusterStatus.Certificates(expiry.map(Text::time)),
                 operation.map(holder ->

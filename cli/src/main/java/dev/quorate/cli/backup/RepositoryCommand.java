@@ -29,7 +29,7 @@ abstract class RepositoryCommand extends BaseCommand {
     /// Opens the repository of a cluster in the state directory.
     final BackupScope openForWriting() throws IOException {
         return BackupScope.openForWriting(
-                app(), option.required(), store.address(spec.commandLine()));
+                app(), option.required(), store.addressForWriting(spec.commandLine()));
     }
 
     /// Suggests a command for the same store.

@@ -87,7 +87,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         } catch (IllegalArgumentException malformed) {
             throw usageError(String.valueOf(malformed.getMessage()));
         }
-        var address = store.address(spec.commandLine());
+        var address = store.addressForWriting(spec.commandLine());
         if (address.isEmpty() && !trust.fingerprints().isEmpty()) {
             throw usageError("--trust requires --store, the location of the existing backups");
         }

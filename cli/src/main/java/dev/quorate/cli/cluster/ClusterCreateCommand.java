@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.backup.EscrowService;
@@ -93,7 +94,11 @@ public final class ClusterCreateCommand extends ChangeCommand {
         var plan = creator.plan(request, change.lockTimeout(), terminal);
         new ServerCheck(app(), new Servers(plan.spec(), source.file))
                 .requireForNewCluster(terminal);
-        if (change.dryRun) {
+        var backup = plan.spec().backup();
+if (backup.recipients().isEmpty() && backup.store().orElse(null) instanceof StoreAddress.S3 store) {
+terminal.note("warning: backups in %s are not encrypted, and they contain every secret in etcd; set backup.encryption.recipients to a key from age-keygen".formatted(store));
+}
+if (change.dryRun) {
             var dryRun = creator.dryRun(plan);
             var summary =
                     "Would create cluster \"%s\": %s, etcd %s, on %s. Nothing was changed."

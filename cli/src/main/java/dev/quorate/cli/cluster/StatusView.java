@@ -58,7 +58,10 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         add(lines, "Quorum", quorum());
         add(lines, "Database", database());
         add(lines, "Backups", backups(status.backup(), recovery));
-        add(lines, "Recovery", recovery(recovery));
+        if (status.backup().store().startsWith("s3:")) {
+add(lines, "Bucket", status.backup().protection());
+}
+add(lines, "Recovery", recovery(recovery));
         archiving(recovery).ifPresent(text -> add(lines, "Archiving", text));
         if (wide) {
             add(

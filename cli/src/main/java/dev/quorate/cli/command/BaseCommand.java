@@ -1,5 +1,10 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.app.backup.BackupScope;
+import java.util.Optional;
+import java.io.IOException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.backup.EscrowService;
@@ -17,7 +22,7 @@ import java.util.concurrent.Callable;
 /// The base class of commands. A command parses its arguments, calls a service, prints the result
 /// and returns the exit code.
 @Command(mixinStandardHelpOptions = true, footerHeading = "%nExamples:%n")
-public abstract class BaseCommand implements Callable<Integer> {
+public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Configured {
     @Spec protected CommandSpec spec;
 
     private @Nullable Environment environment;
@@ -63,7 +68,14 @@ public abstract class BaseCommand implements Callable<Integer> {
         }
     }
 
-    protected final Caller caller() {
+    @Override
+public final StoreAddress configuredStore(@Nullable String cluster) throws IOException {
+try (var scope = BackupScope.openForReading(app(), cluster, Optional.empty())) {
+return scope.address();
+}
+}
+
+protected final Caller caller() {
         return Caller.of(environment().variables());
     }
 

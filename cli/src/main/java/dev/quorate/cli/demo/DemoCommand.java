@@ -93,7 +93,7 @@ public final class DemoCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException, EtcdException {
-        var address = store.address(spec.commandLine());
+        var address = store.addressForWriting(spec.commandLine());
         var userStore = address.map(DemoStore::new);
         if (userStore.isPresent()) {
             userStore.get().requireFree("demo");

@@ -108,7 +108,7 @@ final class SampleRecords {
                         IntStream.range(0, 3)
                                 .mapToObj(i -> member(name + "-" + (i + 1), i, i < healthy))
                                 .toList(),
-                        new ClusterStatus.BackupTarget("s3://etcd-backups", false),
+                        new ClusterStatus.BackupTarget("s3://etcd-backups", false, "unknown"),
                         recovery,
                         new ClusterStatus.Certificates(Optional.of("2026-05-20T00:00:00Z")),
                         Optional.empty(),

@@ -215,7 +215,11 @@ public record ClusterSpec(
         return external.isPresent() ? 1 : (members - 1) | 1;
     }
 
-    public ClusterSpec withMembers(int wanted) {
+    public ClusterSpec withEndpointsHook(List<String> wanted) {
+return new ClusterSpec(name, version, members, hosts, etcd, tls, replacement, backup, objectives, drills, defrag, wanted, external);
+}
+
+public ClusterSpec withMembers(int wanted) {
         return with(wanted, hosts);
     }
 
@@ -298,7 +302,7 @@ public record ClusterSpec(
     public ClusterSpec withStore(StoreAddress wanted) {
         var updated =
                 new BackupSettings(
-                        Optional.of(wanted),
+                        Optional.of(wanted.asOf(Optional.empty())),
                         backup.recipients(),
                         backup.escrow(),
                         backup.snapshots(),

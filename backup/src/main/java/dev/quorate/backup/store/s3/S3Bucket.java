@@ -1,5 +1,9 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.backup.store.StoreProtection;
+import software.amazon.awssdk.services.s3.model.EncodingType;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -88,7 +92,20 @@ final class S3Bucket implements AutoCloseable {
                                         .maxKeys(keysMax)));
     }
 
-    /// Lists the top-level folders without the objects in them.
+    /// Lists one page of the versions and delete markers whose names have the given prefix.
+ListObjectVersionsResponse versions(String namePrefix, @Nullable String keyMarker, @Nullable String versionMarker) throws IOException {
+var request = ListObjectVersionsRequest.builder().bucket(bucket).prefix(prefix + namePrefix);
+request.keyMarker(keyMarker).versionIdMarker(versionMarker);
+// XML cannot represent every key, and an attacker chooses some.
+request.encodingType(EncodingType.URL);
+return call(S3Operation.LIST_VERSIONS, "", () -> client.listObjectVersions(request.build()));
+}
+
+StoreProtection protection() throws IOException {
+return call(S3Operation.LIST, "", new BucketSettings(client, bucket)::protection);
+}
+
+/// Lists the top-level folders without the objects in them.
     List<String> folders() throws IOException {
         return call(
                 S3Operation.LIST,
@@ -129,20 +146,18 @@ final class S3Bucket implements AutoCloseable {
     }
 
     /// @throws NoSuchFileException if the object does not exist
-    ResponseInputStream<GetObjectResponse> get(String name, long offset) throws IOException {
-        var request = GetObjectRequest.builder().bucket(bucket).key(prefix + name);
+    ResponseInputStream<GetObjectResponse> get(String name, @Nullable String version, long offset) throws IOException {
+var request = GetObjectRequest.builder().bucket(bucket).key(prefix + name).versionId(version);
         if (offset > 0) {
             request.range("bytes=%d-".formatted(offset));
         }
-        var found =
-                call(
-                        S3Operation.GET,
+        var found = call(version == null ? S3Operation.GET : S3Operation.GET_VERSION,
                         name,
                         () -> {
                             try {
                                 return Optional.of(client.getObject(request.build()));
                             } catch (S3Exception e) {
-                                if (S3Failures.code(e).equals("NoSuchKey")) {
+                                if (S3Failures.code(e).matches("NoSuchKey|NoSuchVersion")) {
                                     return Optional.<ResponseInputStream<GetObjectResponse>>empty();
                                 }
                                 throw e;

@@ -1,5 +1,6 @@
 package dev.quorate.backup.store.s3;
 
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.exception.AbortedException;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
@@ -21,7 +22,8 @@ final class S3Download extends InputStream {
 
     private final S3Bucket bucket;
     private final String name;
-    private final int attempts;
+    private final @Nullable String version;
+private final int attempts;
     private final String etag;
     private final long end;
     private ResponseInputStream<GetObjectResponse> current;
@@ -31,12 +33,12 @@ final class S3Download extends InputStream {
 
     private S3Download(
             S3Bucket bucket,
-            String name,
-            int attempts,
+            String name, @Nullable String version, int attempts,
             long offset,
             ResponseInputStream<GetObjectResponse> first) {
         this.bucket = bucket;
         this.name = name;
+this.version = version;
         this.attempts = attempts;
         this.current = first;
         this.position = offset;
@@ -45,11 +47,12 @@ final class S3Download extends InputStream {
         this.end = offset + first.response().contentLength();
     }
 
-    static S3Download open(S3Bucket bucket, String name, long offset, int attempts)
+    /// @param version null for the current version
+static S3Download open(S3Bucket bucket, String name, @Nullable String version, long offset, int attempts)
             throws IOException {
-        var first = bucket.get(name, offset);
+        var first = bucket.get(name, version, offset);
         checkRange(first, offset, name);
-        return new S3Download(bucket, name, attempts, offset, first);
+        return new S3Download(bucket, name, version, attempts, offset, first);
     }
 
     /// Some servers return a different range than requested.
@@ -106,7 +109,7 @@ final class S3Download extends InputStream {
         if (Thread.currentThread().isInterrupted()) {
             throw failure;
         }
-        current = bucket.get(name, position);
+        current = bucket.get(name, version, position);
         checkRange(current, position, name);
         if (!etag.equals(String.valueOf(current.response().eTag()))) {
             current.abort();

@@ -103,7 +103,7 @@ final class S3Listing implements Iterator<StoredObject> {
                         + " purpose bucket");
     }
 
-    private static OperatorException unusable(ErrorCode code, String what, String remedy) {
+    static OperatorException unusable(ErrorCode code, String what, String remedy) {
         return new OperatorException(
                 Failure.STORE_UNREACHABLE,
                 code,

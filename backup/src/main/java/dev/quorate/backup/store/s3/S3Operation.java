@@ -4,7 +4,9 @@ package dev.quorate.backup.store.s3;
 enum S3Operation {
     LIST("s3:ListBucket", false),
     GET("s3:GetObject", false),
-    PUT("s3:PutObject", true),
+    LIST_VERSIONS("s3:ListBucketVersions", false),
+GET_VERSION("s3:GetObjectVersion", false),
+PUT("s3:PutObject", true),
     ABORT("s3:AbortMultipartUpload", true),
     LIST_UPLOADS("s3:ListBucketMultipartUploads", false),
     DELETE("s3:DeleteObject", true);
@@ -27,6 +29,6 @@ enum S3Operation {
     }
 
     boolean onBucket() {
-        return this == LIST || this == LIST_UPLOADS;
+        return this == LIST || this == LIST_UPLOADS || this == LIST_VERSIONS;
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -166,7 +167,7 @@ public final class S3Store implements BackupStore {
             checkOffset(offset <= bytes, offset, key);
         }
         checkOffset(offset >= 0, offset, key);
-        return S3Download.open(bucket, key.text(), offset, settings.attempts());
+        return S3Download.open(bucket, key.text(), null, offset, settings.attempts());
     }
 
     private static void checkOffset(boolean inside, long offset, ObjectKey key) {
@@ -251,7 +252,10 @@ public final class S3Store implements BackupStore {
     }
 
     @Override
-    public void close() {
+public StoreProtection protection() throws IOException { return bucket.protection(); }
+
+@Override
+public void close() {
         bucket.close();
     }
 }

@@ -1,5 +1,8 @@
 package dev.quorate.manager.spec.value;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import java.time.Instant;
 import dev.quorate.OperatorException;
 
 import java.net.URI;
@@ -16,7 +19,27 @@ public sealed interface StoreAddress {
         return toString();
     }
 
-    /// A directory on this machine.
+    /// Returns the time as of which the store is read. Such a store is read-only.
+default Optional<Instant> time() { return Optional.empty(); }
+
+/// Returns the address of the store as it was at a time, or as it is now.
+///
+/// @throws OperatorException (bad input) for a time and a store without versions
+default StoreAddress asOf(Optional<Instant> time) {
+if (time.isPresent()) {
+throw new OperatorException(Failure.BAD_INPUT, ErrorCode.STORE_NOT_VERSIONED,
+"cannot read %s as of an earlier time: a directory has no versions".formatted(this), "Nothing was changed.", "run the command without --store-time");
+}
+return this;
+}
+
+/// Returns the error for an attempt to write to a store that has a [#time].
+default OperatorException readOnly() {
+return new OperatorException(Failure.BAD_INPUT, ErrorCode.USAGE, "--store-time is read-only, but this command writes to %s".formatted(this),
+"Nothing was changed.", "run the command without --store-time");
+}
+
+/// A directory on this machine.
     ///
     /// @param path absolute and normalized
     record Directory(Path path) implements StoreAddress {
@@ -37,10 +60,18 @@ public sealed interface StoreAddress {
     ///
     /// @param prefix without leading or trailing slashes; empty for the whole bucket
     record S3(String bucket, String prefix, Options options) implements StoreAddress {
-        @Override
-        public String identity() {
-            return this + options.endpoint().map(server -> " at " + server).orElse("");
-        }
+@Override
+public String identity() {
+return this + options.endpoint().map(server -> " at " + server).orElse("") + time().map(time -> " as of " + time).orElse("");
+}
+
+@Override
+public Optional<Instant> time() { return options.time(); }
+
+@Override
+public StoreAddress asOf(Optional<Instant> time) {
+return new S3(bucket, prefix, new Options(options.endpoint, options.region, options.pathStyle, options.caFile, options.profile, options.kmsKeyId, options.storageClass, time));
+}
 
         @Override
         public String toString() {
@@ -56,6 +87,7 @@ public sealed interface StoreAddress {
     /// @param profile the AWS profile, which takes precedence over the `AWS_*` variables
     /// @param kmsKeyId the KMS key with which the server encrypts new objects
     /// @param storageClass the storage class of new objects
+    /// @param time see [StoreAddress#time]; never part of a spec
     record Options(
             Optional<URI> endpoint,
             Optional<String> region,
@@ -63,8 +95,8 @@ public sealed interface StoreAddress {
             Optional<Path> caFile,
             Optional<String> profile,
             Optional<String> kmsKeyId,
-            Optional<String> storageClass) {
-        public static final Options NONE =
+            Optional<String> storageClass, Optional<Instant> time) {
+public static final Options NONE =
                 new Options(Optional.empty(), Optional.empty(), false, Optional.empty());
 
         private static final Pattern LOOPBACK =
@@ -80,9 +112,7 @@ public sealed interface StoreAddress {
                     region,
                     pathStyle,
                     caFile,
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
         }
 
         /// Validates and sets the profile and the settings of new objects.
@@ -99,7 +129,7 @@ public sealed interface StoreAddress {
                     caFile,
                     profile.map(StoreAddressParser::profile),
                     kmsKeyId.map(StoreAddressParser::kmsKeyId),
-                    storageClass.map(StoreAddressParser::storageClass));
+                    storageClass.map(StoreAddressParser::storageClass), time);
         }
 
         /// Returns true if traffic to the store leaves this machine without TLS.

@@ -1,0 +1,44 @@
+package dev.quorate.cli.backup;
+
+import dev.quorate.app.jobs.Jobs;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.output.ExitCode;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import java.io.IOException;
+import java.util.Optional;
+
+/// Implements `quorate backup accept-loss`.
+@Command(
+        name = "accept-loss",
+        description = {"Stop reporting backups that were deleted outside Quorate",
+          "Checks the store again, lists what is missing, and ends the BackupsMissing condition. The store is not changed."},
+        footer = {"  quorate backup accept-loss -c prod"})
+public final class BackupAcceptLossCommand extends BaseCommand {
+    @Mixin private ClusterOption option;
+    @Mixin private ConfirmOptions confirm;
+    @Mixin private OutputOptions output;
+
+    private record Result(boolean dryRun, Optional<String> missing) {}
+
+    @Override
+    public Integer call() throws IOException {
+        var terminal = terminal();
+        try (var cluster = app().open(option.required())) {
+            var inventory = Jobs.scanNow(app().stateDirectory(), cluster, app().clock());
+            var loss = inventory.loss();
+            loss.ifPresent(text -> terminal.note("Missing from the backup store: " + text));
+            var accept = loss.isPresent() && !confirm.dryRun;
+            if (accept) {
+                terminal.confirm(confirm, "Stop reporting this loss");
+                inventory.acceptLoss(cluster.state());
+            }
+            var text = accept ? "The loss is accepted." : loss.isPresent() ? "Nothing was changed." : "Nothing is missing.";
+            terminal.print(new Result(confirm.dryRun, loss), output.format, _ -> terminal.data(text));
+            return ExitCode.DONE;
+        }
+    }
+}
