@@ -1,6 +1,5 @@
 package dev.quorate.cli;
 
-import dev.quorate.cli.backup.BackupAcceptLossCommand;
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonNotifyTestCommand;
@@ -16,6 +15,7 @@ import dev.quorate.cli.admin.StateMigrateCommand;
 import dev.quorate.cli.admin.UiCommand;
 import dev.quorate.cli.backup.ArchiveCommand;
 import dev.quorate.cli.backup.ArchiveStatusCommand;
+import dev.quorate.cli.backup.BackupAcceptLossCommand;
 import dev.quorate.cli.backup.BackupCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
 import dev.quorate.cli.backup.BackupFindCommand;
@@ -305,7 +305,7 @@ final class Commands {
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),
                 new Verb("release", BackupReleaseCommand::new),
-new Verb("accept-loss", BackupAcceptLossCommand::new),
+                new Verb("accept-loss", BackupAcceptLossCommand::new),
                 new Verb("window", BackupWindowCommand::new),
                 new Verb("log", BackupLogCommand::new),
                 new Verb("find", BackupFindCommand::new),

@@ -152,7 +152,7 @@ final class HelpLayout {
                     "backup prune",
                     "backup hold",
                     "backup release",
-"backup accept-loss",
+                    "backup accept-loss",
                     "backup schedule pause",
                     "backup schedule resume",
                     "backup schedule run",

@@ -30,7 +30,7 @@ final class BackupSupervisor implements AutoCloseable {
 
     private static final Duration INVENTORY_INTERVAL = Duration.ofSeconds(30);
 
-private final AutomationService automation;
+    private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
     private final Map<String, Monitoring> monitoring = new ConcurrentHashMap<>();
@@ -67,8 +67,13 @@ private final AutomationService automation;
                                         () ->
                                                 activity.record(
                                                         collector.lastView(), streaming(name))),
-                                Worker.periodic("inventory", name, INVENTORY_INTERVAL, () -> automation.checkInventory(cluster)),
-Worker.periodic("escrow",
+                                Worker.periodic(
+                                        "inventory",
+                                        name,
+                                        INVENTORY_INTERVAL,
+                                        () -> automation.checkInventory(cluster)),
+                                Worker.periodic(
+                                        "escrow",
                                         name,
                                         ESCROW_INTERVAL,
                                         () -> automation.updateEscrow(cluster)),

@@ -1,9 +1,10 @@
 package dev.quorate.tests.store;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.tests.fixture.CommandRun;
@@ -13,6 +14,7 @@ import dev.quorate.tests.fixture.MinioServer;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -20,12 +22,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
+
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,32 +59,52 @@ class RansomwareIT {
     void createCluster() throws Exception {
         server = new MinioServer(directory.resolve("minio"));
         server.createLockedBucket(BUCKET);
-        var guide = Files.readString(Path.of(System.getProperty("quorate.root"), "docs/guide/ransomware.md"));
+        var guide =
+                Files.readString(
+                        Path.of(System.getProperty("quorate.root"), "docs/guide/ransomware.md"));
         stolen = server.credentials(first("(?s)```json\n(.*?)```", guide));
-        Files.writeString(directory.resolve("credentials"), """
+        Files.writeString(
+                directory.resolve("credentials"),
+                """
                 [daemon]
                 aws_access_key_id = %s
                 aws_secret_access_key = %s
                 aws_session_token = %s
-                """.formatted(stolen.accessKeyId(), stolen.secretAccessKey(), stolen.sessionToken()));
+                """
+                        .formatted(
+                                stolen.accessKeyId(),
+                                stolen.secretAccessKey(),
+                                stolen.sessionToken()));
         System.setProperty(CREDENTIALS_PROPERTY, directory.resolve("credentials").toString());
         identity = directory.resolve("identity");
-        assertThat(new ProcessBuilder("age-keygen", "-o", identity.toString()).start().waitFor()).isZero();
-        var spec = Files.writeString(directory.resolve("prod.yaml"), """
-                apiVersion: quorate.dev/v1
-                kind: EtcdCluster
-                metadata: {name: prod}
-                spec:
-                  version: 3.6.16
-                  members: 1
-                  hosts: [{name: a, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}]
-                  hooks: {endpointsChanged: [/bin/true, %s]}
-                  backup:
-                    store: s3://%s
-                    s3: {endpoint: "%s", pathStyle: true, profile: daemon}
-                    escrow: {recipients: [%s]}
-                    archive: {flushEvery: 1s}
-                """.formatted(Ports.free(), Ports.free(), quorate.home().resolve("data/prod/a"), HOOK_SECRET, BUCKET, server.endpoint(), first("(age1\\w+)", Files.readString(identity))));
+        assertThat(new ProcessBuilder("age-keygen", "-o", identity.toString()).start().waitFor())
+                .isZero();
+        var spec =
+                Files.writeString(
+                        directory.resolve("prod.yaml"),
+                        """
+                        apiVersion: quorate.dev/v1
+                        kind: EtcdCluster
+                        metadata: {name: prod}
+                        spec:
+                          version: 3.6.16
+                          members: 1
+                          hosts: [{name: a, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}]
+                          hooks: {endpointsChanged: [/bin/true, %s]}
+                          backup:
+                            store: s3://%s
+                            s3: {endpoint: "%s", pathStyle: true, profile: daemon}
+                            escrow: {recipients: [%s]}
+                            archive: {flushEvery: 1s}
+                        """
+                                .formatted(
+                                        Ports.free(),
+                                        Ports.free(),
+                                        quorate.home().resolve("data/prod/a"),
+                                        HOOK_SECRET,
+                                        BUCKET,
+                                        server.endpoint(),
+                                        first("(age1\\w+)", Files.readString(identity))));
         created = run("cluster create -f " + spec).expect(0);
         cluster = quorate.cluster("prod", "3.6.16");
     }
@@ -93,45 +118,85 @@ class RansomwareIT {
     }
 
     private static String first(String pattern, String text) {
-        return Pattern.compile(pattern).matcher(text).results().findFirst().orElseThrow(() -> new AssertionError(pattern + " not in " + text)).group(1);
+        return Pattern.compile(pattern)
+                .matcher(text)
+                .results()
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(pattern + " not in " + text))
+                .group(1);
     }
 
     private CommandRun run(String line) {
         return show(quorate.run(line.split(" ")));
     }
 
-    private static CommandRun show(CommandRun run) { if (!run.command().contains("json")) System.out.println(run); return run; }
+    private static CommandRun show(CommandRun run) {
+        if (!run.command().contains("json")) System.out.println(run);
+        return run;
+    }
 
     private CommandRun onNewMachine(String line, Object time) throws Exception {
-        var trust = ClusterPki.open(cluster.directory().resolve("pki")).signer().verifyingKey().fingerprint();
-        return show(new InProcessCli(directory.resolve("new-machine")).run(
-            "%s -c prod --store s3://%s --s3-endpoint %s --s3-path-style --s3-profile daemon --trust %s --store-time %s"
-                .formatted(line, BUCKET, server.endpoint(), trust, time).split(" ")));
+        var trust =
+                ClusterPki.open(cluster.directory().resolve("pki"))
+                        .signer()
+                        .verifyingKey()
+                        .fingerprint();
+        return show(
+                new InProcessCli(directory.resolve("new-machine"))
+                        .run(
+                                "%s -c prod --store s3://%s --s3-endpoint %s --s3-path-style --s3-profile daemon --trust %s --store-time %s"
+                                        .formatted(line, BUCKET, server.endpoint(), trust, time)
+                                        .split(" ")));
     }
 
     private RunningCommand startDaemon() throws Exception {
-        return quorate.startThrough(List.of("env", "AWS_SHARED_CREDENTIALS_FILE=" + directory.resolve("credentials"), "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1"), "daemon", "run", "--listen", "off");
+        return quorate.startThrough(
+                List.of(
+                        "env",
+                        "AWS_SHARED_CREDENTIALS_FILE=" + directory.resolve("credentials"),
+                        "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1"),
+                "daemon",
+                "run",
+                "--listen",
+                "off");
     }
 
     /// Writes a key, and returns its revision once that is archived.
     private long archive(String value) throws Exception {
-        var answer = cluster.etcdctl(cluster.endpoints().getFirst(), "put", "/key", value, "-w", "json");
+        var answer =
+                cluster.etcdctl(cluster.endpoints().getFirst(), "put", "/key", value, "-w", "json");
         long revision = new JsonMapper().readTree(answer).at("/header/revision").asLong();
-        await("archived").atMost(DEADLINE).until(() -> cluster.status().at("/protection/archivedRevision").asLong() >= revision);
+        await("archived")
+                .atMost(DEADLINE)
+                .until(() ->
+                        cluster.status().at("/protection/archivedRevision").asLong() >= revision);
         return revision;
     }
 
     private void awaitFirstBackup() {
-        await("the first backup is scanned").atMost(DEADLINE).until(() -> cluster.status().at("/protection/windowStart").isString());
+        await("the first backup is scanned")
+                .atMost(DEADLINE)
+                .until(() -> cluster.status().at("/protection/windowStart").isString());
     }
 
     private List<String> keys(String prefix) {
-        return server.admin().listObjectsV2(request -> request.bucket(BUCKET).prefix(prefix)).contents().stream().map(S3Object::key).toList();
+        return server
+                .admin()
+                .listObjectsV2(request -> request.bucket(BUCKET).prefix(prefix))
+                .contents()
+                .stream()
+                .map(S3Object::key)
+                .toList();
     }
 
     private String loss() {
-        return cluster.status().path("conditions").valueStream().filter(each -> each.path("type").asString().equals("BackupsMissing"))
-            .map(JsonNode::toString).findFirst().orElse("");
+        return cluster.status()
+                .path("conditions")
+                .valueStream()
+                .filter(each -> each.path("type").asString().equals("BackupsMissing"))
+                .map(JsonNode::toString)
+                .findFirst()
+                .orElse("");
     }
 
     private String awaitLoss() {
@@ -140,25 +205,37 @@ class RansomwareIT {
 
     private void deleteAndOverwriteEverything() {
         try (var attacker = server.client(stolen)) {
-            for (var version : attacker.listObjectVersions(request -> request.bucket(BUCKET)).versions()) {
-                assertThatThrownBy(() -> attacker.deleteObject(request -> request.bucket(BUCKET).key(version.key()).versionId(version.versionId()))).isInstanceOf(S3Exception.class);
+            for (var version :
+                    attacker.listObjectVersions(request -> request.bucket(BUCKET)).versions()) {
+                assertThatThrownBy(() ->
+                                attacker.deleteObject(request ->
+                                        request.bucket(BUCKET)
+                                                .key(version.key())
+                                                .versionId(version.versionId())))
+                        .isInstanceOf(S3Exception.class);
                 attacker.deleteObject(request -> request.bucket(BUCKET).key(version.key()));
-                attacker.putObject(request -> request.bucket(BUCKET).key(version.key()), RequestBody.fromString("pay"));
+                attacker.putObject(
+                        request -> request.bucket(BUCKET).key(version.key()),
+                        RequestBody.fromString("pay"));
             }
         }
     }
 
     @Test
     void newMachineRestoresEveryRevisionFromBeforeTheAttack() throws Exception {
-        assertThat(created.err()).contains("warning: backups in s3://etcd-backups are not encrypted");
+        assertThat(created.err())
+                .contains("warning: backups in s3://etcd-backups are not encrypted");
         var daemon = startDaemon();
         awaitFirstBackup();
         var values = new TreeMap<Long, String>();
         for (var value : List.of("first", "second", "third")) {
             values.put(archive(value), value);
         }
-        assertThat(run("cluster status -c prod --deadline 10s").out()).contains("versioned, locked for 30 days").doesNotContain("CRITICAL");
-        assertThat(run("doctor").out()).containsPattern("bucket etcd-backups +OK +versioned, locked for 30 days");
+        assertThat(run("cluster status -c prod --deadline 10s").out())
+                .contains("versioned, locked for 30 days")
+                .doesNotContain("CRITICAL");
+        assertThat(run("doctor").out())
+                .containsPattern("bucket etcd-backups +OK +versioned, locked for 30 days");
         daemon.kill();
         var before = Instant.now();
 
@@ -170,13 +247,19 @@ class RansomwareIT {
         run(first("quorate (backup window .*?)  #", status.out() + status.err())).expect(0);
         for (var revision : values.keySet()) {
             var file = directory.resolve(revision + ".db");
-            onNewMachine("restore run --to-revision %d --to-file %s".formatted(revision, file), before).expect(0);
+            onNewMachine(
+                            "restore run --to-revision %d --to-file %s".formatted(revision, file),
+                            before)
+                    .expect(0);
             var content = new String(Files.readAllBytes(file), ISO_8859_1);
             assertThat(content).contains(values.get(revision));
-            values.tailMap(revision, false).values().forEach(later -> assertThat(content).doesNotContain(later));
+            values.tailMap(revision, false)
+                    .values()
+                    .forEach(later -> assertThat(content).doesNotContain(later));
         }
         onNewMachine("backup verify --all", before).expect(0);
-        run("backup now -c prod --store-time " + before).expectRefusal(2, "--store-time is read-only");
+        run("backup now -c prod --store-time " + before)
+                .expectRefusal(2, "--store-time is read-only");
     }
 
     @Test
@@ -197,7 +280,9 @@ class RansomwareIT {
         assertThat(keys("prod/log/")).hasSizeLessThan(segments.size());
         assertThat(run("backup accept-loss -c prod").out()).contains("Nothing is missing");
 
-        keys("prod/snapshots/").forEach(key -> server.admin().deleteObject(request -> request.bucket(BUCKET).key(key)));
+        keys("prod/snapshots/")
+                .forEach(key ->
+                        server.admin().deleteObject(request -> request.bucket(BUCKET).key(key)));
 
         assertThat(awaitLoss()).contains("1 backup");
         run("backup now -c prod --wait 1m").expect(0);
@@ -217,7 +302,8 @@ class RansomwareIT {
         archive("second");
         daemon.kill();
         run("backup now -c prod --wait 1m").expect(0);
-        var versions = server.admin().listObjectVersions(request -> request.bucket(BUCKET)).versions();
+        var versions =
+                server.admin().listObjectVersions(request -> request.bucket(BUCKET)).versions();
         var cache = cluster.directory().resolve("records/segments");
         Files.deleteIfExists(cache);
         var past = " -c prod --store-time " + before;
@@ -227,26 +313,42 @@ class RansomwareIT {
         run("dr drill" + past).expect(0);
         var plan = run("restore plan --latest" + past);
 
-        assertThat(plan.out() + plan.err()).containsPattern("quorate restore run .*--store-time " + before);
+        assertThat(plan.out() + plan.err())
+                .containsPattern("quorate restore run .*--store-time " + before);
         assertThat(cache).doesNotExist();
         assertThat(cluster.status().at("/protection/lastDrill").isObject()).isFalse();
-        for (var command : List.of("backup prune", "backup hold 2", "backup release 2", "backup import x.db")) {
+        for (var command :
+                List.of(
+                        "backup prune",
+                        "backup hold 2",
+                        "backup release 2",
+                        "backup import x.db")) {
             run(command + past).expectRefusal(2, "--store-time is read-only");
         }
-        run("backup list -c prod --store-time 2999-01-01T00:00:00Z").expectRefusal(2, "is in the future");
-        assertThat(server.admin().listObjectVersions(request -> request.bucket(BUCKET)).versions()).isEqualTo(versions);
+        run("backup list -c prod --store-time 2999-01-01T00:00:00Z")
+                .expectRefusal(2, "is in the future");
+        assertThat(server.admin().listObjectVersions(request -> request.bucket(BUCKET)).versions())
+                .isEqualTo(versions);
     }
 
     @Test
     @Tag("full")
     void recoversManagerWithItsHookWhichOnlyTheEscrowHas() throws Exception {
         run("backup now -c prod").expect(0);
-        assertThat(server.admin().getObjectAsBytes(request -> request.bucket(BUCKET).key("prod/cluster.json")).asUtf8String()).contains("flushEvery").doesNotContain(HOOK_SECRET);
+        assertThat(
+                        server.admin()
+                                .getObjectAsBytes(
+                                        request -> request.bucket(BUCKET).key("prod/cluster.json"))
+                                .asUtf8String())
+                .contains("flushEvery")
+                .doesNotContain(HOOK_SECRET);
         var before = Instant.now();
         deleteAndOverwriteEverything();
 
         onNewMachine("dr recover-manager --identity " + identity, before).expect(0);
 
-        assertThat(directory.resolve("new-machine/clusters/prod/cluster.yaml")).content().contains(HOOK_SECRET, "s3://etcd-backups");
+        assertThat(directory.resolve("new-machine/clusters/prod/cluster.yaml"))
+                .content()
+                .contains(HOOK_SECRET, "s3://etcd-backups");
     }
 }

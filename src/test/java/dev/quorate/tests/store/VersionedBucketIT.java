@@ -1,9 +1,10 @@
 package dev.quorate.tests.store;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
@@ -14,14 +15,17 @@ import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.MinioServer;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
+
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -46,15 +50,21 @@ class VersionedBucketIT {
     }
 
     private StoreAddress.Options options() {
-        return new StoreAddress.Options(Optional.of(server.endpoint()), Optional.empty(), true, Optional.empty());
+        return new StoreAddress.Options(
+                Optional.of(server.endpoint()), Optional.empty(), true, Optional.empty());
     }
 
     private BackupStore open(StoreAddress.Options options, Optional<Instant> time) {
-        return Stores.open(StoreAddress.parse("s3://bucket/etcd", options).asOf(time), StoreSettings.DEFAULT.withKeys(MinioServer.ROOT));
+        return Stores.open(
+                StoreAddress.parse("s3://bucket/etcd", options).asOf(time),
+                StoreSettings.DEFAULT.withKeys(MinioServer.ROOT));
     }
 
     private void put(String name, String content) {
-        server.admin().putObject(request -> request.bucket("bucket").key("etcd/dev/" + name), RequestBody.fromString(content));
+        server.admin()
+                .putObject(
+                        request -> request.bucket("bucket").key("etcd/dev/" + name),
+                        RequestBody.fromString(content));
     }
 
     private void delete(String name) {
@@ -68,7 +78,10 @@ class VersionedBucketIT {
     }
 
     private void versioning(BucketVersioningStatus status) {
-        server.admin().putBucketVersioning(request -> request.bucket("bucket").versioningConfiguration(versions -> versions.status(status)));
+        server.admin()
+                .putBucketVersioning(request ->
+                        request.bucket("bucket")
+                                .versioningConfiguration(versions -> versions.status(status)));
     }
 
     @Test
@@ -89,10 +102,14 @@ class VersionedBucketIT {
         put("planted", "garbage");
         put("pruned", "garbage");
 
-        try (var past = open(options(), Optional.of(time)); var unlisted = open(options(), Optional.of(time))) {
+        try (var past = open(options(), Optional.of(time));
+                var unlisted = open(options(), Optional.of(time))) {
             var listed = past.list("dev/").map(object -> object.key().text().substring(4)).toList();
 
-            assertThat(listed).startsWith(many.toArray(String[]::new)).hasSize(1102).endsWith("buried", "deleted-later");
+            assertThat(listed)
+                    .startsWith(many.toArray(String[]::new))
+                    .hasSize(1102)
+                    .endsWith("buried", "deleted-later");
             for (var store : List.of(past, unlisted)) {
                 assertThat(read(store, "buried", 0)).isEqualTo("authentic");
                 assertThat(read(store, "deleted-later", 2)).isEqualTo("pt");
@@ -100,7 +117,8 @@ class VersionedBucketIT {
                 assertThat(store.find(new ObjectKey("dev/pruned"))).isEmpty();
                 assertThat(store.find(new ObjectKey("dev/a"))).isEmpty();
             }
-            assertThatThrownBy(() -> past.delete(new ObjectKey("dev/buried"))).hasMessageContaining("read-only");
+            assertThatThrownBy(() -> past.delete(new ObjectKey("dev/buried")))
+                    .hasMessageContaining("read-only");
         }
     }
 
@@ -110,9 +128,13 @@ class VersionedBucketIT {
         server.admin().createBucket(request -> request.bucket("bucket"));
         try (var store = open(options(), Optional.empty());
                 var past = open(options(), Optional.of(Instant.now()));
-                var denied = Stores.open(StoreAddress.parse("s3://bucket", options()), StoreSettings.DEFAULT.withKeys(new S3Keys("unknown", "unknown")))) {
+                var denied =
+                        Stores.open(
+                                StoreAddress.parse("s3://bucket", options()),
+                                StoreSettings.DEFAULT.withKeys(new S3Keys("unknown", "unknown")))) {
             assertThat(store.protection().text()).isEqualTo("not versioned");
-            assertThatThrownBy(() -> past.list("")).hasMessageContaining("the bucket is not versioned");
+            assertThatThrownBy(() -> past.list(""))
+                    .hasMessageContaining("the bucket is not versioned");
             versioning(BucketVersioningStatus.ENABLED);
             assertThat(store.protection().text()).isEqualTo("versioned, not locked");
             versioning(BucketVersioningStatus.SUSPENDED);
@@ -124,12 +146,23 @@ class VersionedBucketIT {
     @Test
     void storesObjectsWithKmsKeyAndStorageClass() throws Exception {
         server.createLockedBucket("bucket");
-        var options = options().with(Optional.empty(), Optional.of(MinioServer.KMS_KEY), Optional.of("REDUCED_REDUNDANCY"));
+        var options =
+                options()
+                        .with(
+                                Optional.empty(),
+                                Optional.of(MinioServer.KMS_KEY),
+                                Optional.of("REDUCED_REDUNDANCY"));
         try (var store = open(options, Optional.empty())) {
             for (var bytes : new int[] {1, StoreSettings.DEFAULT.partBytes() + 1}) {
-                store.put(new ObjectKey("dev/" + bytes), ObjectSource.of(new byte[bytes]), PutCondition.IF_ABSENT);
+                store.put(
+                        new ObjectKey("dev/" + bytes),
+                        ObjectSource.of(new byte[bytes]),
+                        PutCondition.IF_ABSENT);
 
-                var head = server.admin().headObject(request -> request.bucket("bucket").key("etcd/dev/" + bytes));
+                var head =
+                        server.admin()
+                                .headObject(request ->
+                                        request.bucket("bucket").key("etcd/dev/" + bytes));
                 assertThat(head.ssekmsKeyId()).endsWith(MinioServer.KMS_KEY);
                 assertThat(head.storageClassAsString()).isEqualTo("REDUCED_REDUNDANCY");
                 assertThat(read(store, "" + bytes, 0)).hasSize(bytes);

@@ -318,7 +318,7 @@ public final class SnapshotBackup {
                                 record.uid(),
                                 lineage,
                                 // The arguments of a hook may be secret, and this is not encrypted.
-SpecWriter.yaml(cluster.spec().withEndpointsHook(List.of())),
+                                SpecWriter.yaml(cluster.spec().withEndpointsHook(List.of())),
                                 membership.members().stream()
                                         .map(member ->
                                                 new ClusterManifest.Member(

@@ -1,6 +1,5 @@
 package dev.quorate.backup.repository;
 
-import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -8,6 +7,7 @@ import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.StoreCapabilities;
+import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
@@ -67,10 +67,12 @@ public record FencedStore(BackupStore store, String cluster, VerifyingKey key)
     }
 
     @Override
-public StoreProtection protection() throws IOException { return store.protection(); }
+    public StoreProtection protection() throws IOException {
+        return store.protection();
+    }
 
-@Override
-public void close() {
+    @Override
+    public void close() {
         store.close();
     }
 }

@@ -1,10 +1,10 @@
 package dev.quorate.backup.repository;
 
-import dev.quorate.backup.store.s3.PastS3Store;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.fs.DirectoryFiles;
 import dev.quorate.backup.store.fs.DirectoryStore;
+import dev.quorate.backup.store.s3.PastS3Store;
 import dev.quorate.backup.store.s3.S3Store;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -23,8 +23,9 @@ public final class Stores {
     public static BackupStore open(StoreAddress address, StoreSettings settings) {
         return switch (address) {
             case StoreAddress.Directory(var path) -> new DirectoryStore(path, settings);
-            case StoreAddress.S3 s3 when s3.time().isPresent() -> new PastS3Store(s3, s3.time().get(), settings);
-case StoreAddress.S3 s3 -> new S3Store(s3, settings);
+            case StoreAddress.S3 s3 when s3.time().isPresent() ->
+                    new PastS3Store(s3, s3.time().get(), settings);
+            case StoreAddress.S3 s3 -> new S3Store(s3, settings);
         };
     }
 

@@ -1,8 +1,5 @@
 package dev.quorate.backup.retention;
 
-import dev.quorate.backup.status.StoreInventory;
-import dev.quorate.manager.state.directory.StoredClusterState;
-import java.util.Optional;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -19,7 +16,9 @@ import dev.quorate.backup.repository.BackupDeleter;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -27,6 +26,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -45,7 +45,7 @@ public final class Pruner {
     private final SigningKey key;
     private final RetentionPolicy policy;
     private final InstantSource clock;
-private Optional<StoredClusterState> state = Optional.empty();
+    private Optional<StoredClusterState> state = Optional.empty();
 
     public Pruner(
             BackupRepository backups,
@@ -61,12 +61,12 @@ private Optional<StoredClusterState> state = Optional.empty();
     }
 
     /// Records removals in the cluster's state, so that they are not reported as a loss.
-public Pruner recordingIn(StoredClusterState cluster) {
-state = Optional.of(cluster);
-return this;
-}
+    public Pruner recordingIn(StoredClusterState cluster) {
+        state = Optional.of(cluster);
+        return this;
+    }
 
-/// The result of a prune.
+    /// The result of a prune.
     ///
     /// @param bytes the total size of the removed objects
     /// @param postponed the number of expired backups left for a later run
@@ -205,9 +205,9 @@ return this;
         removal.requireRetained();
         recordGaps(plan, before);
         if (state.isPresent() && !plan.expired().isEmpty()) {
-StoreInventory.pruning(state.get(), plan.expired());
-}
-var removed = removal.remove(plan.expired());
+            StoreInventory.pruning(state.get(), plan.expired());
+        }
+        var removed = removal.remove(plan.expired());
         var segments = removal.remove(log, plan.log().removed());
         long orphanBytes = 0;
         for (var orphan : plan.orphans()) {

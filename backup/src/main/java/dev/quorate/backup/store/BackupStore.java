@@ -62,8 +62,10 @@ public interface BackupStore extends AutoCloseable {
     }
 
     /// Asks the store what it keeps of objects that are deleted or overwritten.
-default StoreProtection protection() throws IOException { return StoreProtection.NONE; }
+    default StoreProtection protection() throws IOException {
+        return StoreProtection.NONE;
+    }
 
-@Override
-void close();
+    @Override
+    void close();
 }

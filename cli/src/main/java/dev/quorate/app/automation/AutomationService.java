@@ -1,6 +1,5 @@
 package dev.quorate.app.automation;
 
-import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -17,6 +16,7 @@ import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.schedule.ScheduleRunner;
 import dev.quorate.backup.status.SpoolState;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ExternalMonitor;
@@ -258,20 +258,26 @@ public record AutomationService(
         }
     }
 
-    /// Scans the repository if its newest backup has changed, or if no job has caused a scan for an hour.
-public void checkInventory(StoredClusterState state) throws InterruptedException {
-try (var cluster = open(state); var store = ClusterStore.open(directory, cluster)) {
-var last = StoreInventory.read(state).filter(each -> each.store().equals(store.address().identity()));
-if (last.isPresent() && (Duration.between(last.get().at(), clock.instant()).abs().toHours() > 0
-  || (last.get().loss().isEmpty() && last.get().newestChanged(store.store())))) {
-jobs.scanner().scan(cluster);
-}
-} catch (IOException | RuntimeException e) {
-LOG.atDebug().log("cannot check the backup store of {}", state.name(), e);
-}
-}
+    /// Scans the repository if its newest backup has changed, or if no job has caused a scan for an
+    /// hour.
+    public void checkInventory(StoredClusterState state) throws InterruptedException {
+        try (var cluster = open(state);
+                var store = ClusterStore.open(directory, cluster)) {
+            var last =
+                    StoreInventory.read(state)
+                            .filter(each -> each.store().equals(store.address().identity()));
+            if (last.isPresent()
+                    && (Duration.between(last.get().at(), clock.instant()).abs().toHours() > 0
+                            || (last.get().loss().isEmpty()
+                                    && last.get().newestChanged(store.store())))) {
+                jobs.scanner().scan(cluster);
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.atDebug().log("cannot check the backup store of {}", state.name(), e);
+        }
+    }
 
-/// Returns the recorder of a cluster's backup results, which rescans the repository as needed.
+    /// Returns the recorder of a cluster's backup results, which rescans the repository as needed.
     public BackupResultRecorder backupResults(StoredClusterState state) {
         return new BackupResultRecorder(
                 state,

@@ -235,7 +235,9 @@ public record BackupScope(
     /// Opens the archive and trusts the given key.
     public ChangeLog log(VerifyingKey key) {
         var log = ChangeLog.open(store, name(), key).withIdentities(identities);
-        return cluster.isPresent() && address.time().isEmpty() ? log.cachedIn(cluster.get().state()) : log;
+        return cluster.isPresent() && address.time().isEmpty()
+                ? log.cachedIn(cluster.get().state())
+                : log;
     }
 
     /// Opens the key history of the archive and the snapshots.

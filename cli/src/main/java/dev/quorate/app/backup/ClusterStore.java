@@ -83,7 +83,7 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
             s3.kmsKeyId().ifPresent(id -> arguments.addAll(List.of("--s3-kms-key-id", id)));
             s3.storageClass()
                     .ifPresent(name -> arguments.addAll(List.of("--s3-storage-class", name)));
-s3.time().ifPresent(time -> arguments.addAll(List.of("--store-time", time.toString())));
+            s3.time().ifPresent(time -> arguments.addAll(List.of("--store-time", time.toString())));
         }
         return arguments;
     }

@@ -109,7 +109,10 @@ public record PruneService(AppContext app, BackupScope scope) {
                                 lockTimeout);
                 var _ = progress.task("Removing expired backups and segments")) {
             return plan.result(
-                    false, pruner(plan.policy()).recordingIn(cluster.state()).executeConfirmed(plan.details(), lock::check));
+                    false,
+                    pruner(plan.policy())
+                            .recordingIn(cluster.state())
+                            .executeConfirmed(plan.details(), lock::check));
         }
     }
 

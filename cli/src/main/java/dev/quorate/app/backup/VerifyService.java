@@ -85,7 +85,7 @@ public record VerifyService(AppContext app, BackupScope scope) {
             throws IOException {
         var trusted = trusted();
         // What the state knows about the store does not apply to its past.
-var cluster = scope.cluster().filter(_ -> scope.address().time().isEmpty());
+        var cluster = scope.cluster().filter(_ -> scope.address().time().isEmpty());
         // Results are signed and saved only by a user who can write to the state directory. The
         // daemon could not read files that another user leaves in a directory store.
         var signer =

@@ -55,7 +55,7 @@ public record Doctor(AppContext app) {
                 Thresholds.programs(
                         PROGRAMS, PROGRAMS.stream().filter(name -> !present(name)).toList()));
         results.addAll(StoreCheck.run(app));
-return new Report(results, CheckStatus.worst(results));
+        return new Report(results, CheckStatus.worst(results));
     }
 
     private static CheckResult nativeLibrary() {

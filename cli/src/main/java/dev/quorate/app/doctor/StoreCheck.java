@@ -1,13 +1,14 @@
 package dev.quorate.app.doctor;
 
-import dev.quorate.app.Errors;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
+import dev.quorate.app.Errors;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -16,7 +17,8 @@ import java.util.List;
 
 /// Checks whether the buckets of all clusters keep objects that are deleted or overwritten.
 final class StoreCheck {
-    private static final StoreSettings SETTINGS = StoreSettings.DEFAULT.withRetries(1, Duration.ofSeconds(10));
+    private static final StoreSettings SETTINGS =
+            StoreSettings.DEFAULT.withRetries(1, Duration.ofSeconds(10));
     private static final String EXPECTED = "versioned, locked";
 
     private StoreCheck() {}
@@ -24,13 +26,18 @@ final class StoreCheck {
     static List<CheckResult> run(AppContext app) {
         var buckets = new LinkedHashMap<String, CheckResult>();
         try {
-            for (var spec : Files.isDirectory(app.stateRoot()) ? app.clusters().specs() : List.<ClusterSpec>of()) {
+            for (var spec :
+                    Files.isDirectory(app.stateRoot())
+                            ? app.clusters().specs()
+                            : List.<ClusterSpec>of()) {
                 if (spec.backup().store().orElse(null) instanceof StoreAddress.S3 store) {
-                    buckets.computeIfAbsent(store.bucket() + store.options().endpoint(), _ -> check(store));
+                    buckets.computeIfAbsent(
+                            store.bucket() + store.options().endpoint(), _ -> check(store));
                 }
             }
         } catch (OperatorException | IOException _) {
-            // Doctor also runs with a state that is unusable, which other checks and commands report.
+            // Doctor also runs with a state that is unusable, which other checks and commands
+            // report.
         }
         return List.copyOf(buckets.values());
     }
@@ -40,14 +47,25 @@ final class StoreCheck {
         try (var store = Stores.open(address, SETTINGS)) {
             var found = store.protection();
             return found.level() == StoreProtection.Level.LOCKED
-                ? CheckResult.ok(name, found.text(), EXPECTED)
-                : new CheckResult(name, CheckStatus.WARNING, found.text(), EXPECTED,
-                    found.level() == StoreProtection.Level.UNKNOWN
-                        ? "check the credentials, and grant s3:GetBucketVersioning and s3:GetBucketObjectLockConfiguration"
-                        : "enable Object Lock with a default retention; see docs/guide/ransomware.md");
+                    ? CheckResult.ok(name, found.text(), EXPECTED)
+                    : new CheckResult(
+                            name,
+                            CheckStatus.WARNING,
+                            found.text(),
+                            EXPECTED,
+                            found.level() == StoreProtection.Level.UNKNOWN
+                                    ? "check the credentials, and grant s3:GetBucketVersioning and"
+                                            + " s3:GetBucketObjectLockConfiguration"
+                                    : "enable Object Lock with a default retention; see"
+                                            + " docs/guide/ransomware.md");
         } catch (OperatorException | IOException failed) {
             var error = Errors.toOperatorException(failed);
-            return new CheckResult(name, CheckStatus.WARNING, "unknown: " + error.problem(), EXPECTED, error.remedy());
+            return new CheckResult(
+                    name,
+                    CheckStatus.WARNING,
+                    "unknown: " + error.problem(),
+                    EXPECTED,
+                    error.remedy());
         }
     }
 }

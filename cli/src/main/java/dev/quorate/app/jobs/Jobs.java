@@ -1,6 +1,5 @@
 package dev.quorate.app.jobs;
 
-import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -19,6 +18,7 @@ import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.directory.StateDirectory;
@@ -173,21 +173,26 @@ public final class Jobs {
     }
 
     /// Like [#scan], but does not wait for other scans.
-    public static StoreInventory scanNow(StateDirectory stateDirectory, Cluster cluster, InstantSource clock) throws IOException {
-var inventory = scanOnce(stateDirectory, cluster, clock);
-if (inventory.loss().isPresent()) {
-// A listing is not atomic, and may have overlapped with pruning.
-inventory = scanOnce(stateDirectory, cluster, clock);
-}
-inventory.write(cluster.state());
-return inventory;
-}
+    public static StoreInventory scanNow(
+            StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
+            throws IOException {
+        var inventory = scanOnce(stateDirectory, cluster, clock);
+        if (inventory.loss().isPresent()) {
+            // A listing is not atomic, and may have overlapped with pruning.
+            inventory = scanOnce(stateDirectory, cluster, clock);
+        }
+        inventory.write(cluster.state());
+        return inventory;
+    }
 
-private static StoreInventory scanOnce(StateDirectory stateDirectory, Cluster cluster, InstantSource clock) throws IOException {
+    private static StoreInventory scanOnce(
+            StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
+            throws IOException {
         var key = cluster.pki().signer().verifyingKey();
         try (var opened = ClusterStore.open(stateDirectory, cluster)) {
-            var baseline = StoreInventory.Baseline.read(cluster.state(), opened.address().identity());
-// Take the time first: objects that are uploaded during the listing may be missing from
+            var baseline =
+                    StoreInventory.Baseline.read(cluster.state(), opened.address().identity());
+            // Take the time first: objects that are uploaded during the listing may be missing from
             // it.
             var listedAt = clock.instant();
             var catalog = opened.repository().catalog();
@@ -201,7 +206,7 @@ private static StoreInventory scanOnce(StateDirectory stateDirectory, Cluster cl
             RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());
             StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
-return baseline.compare(opened.store(), catalog, log, key, listedAt);
+            return baseline.compare(opened.store(), catalog, log, key, listedAt);
         }
     }
 

@@ -20,10 +20,12 @@ record PruneJob(StateDirectory stateDirectory, InstantSource clock) implements J
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             var pruner =
                     new Pruner(
-                            opened.repository(),
-                            opened.log(cluster),
-                            cluster.pki().signer(),
-                            ClusterStore.retention(cluster), clock).recordingIn(cluster.state());
+                                    opened.repository(),
+                                    opened.log(cluster),
+                                    cluster.pki().signer(),
+                                    ClusterStore.retention(cluster),
+                                    clock)
+                            .recordingIn(cluster.state());
             task.begin().begin();
             var done = pruner.run(task::checkLockAndYield);
             if (done.equals(Pruner.Result.NOTHING)) {

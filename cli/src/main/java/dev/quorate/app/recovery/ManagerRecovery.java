@@ -160,7 +160,8 @@ public record ManagerRecovery(
                                 .filter(found -> found.updatedAt().isAfter(signed.writtenAt()));
         var spec =
                 later.map(found -> reader.readStored("cluster.json", found.spec()).orThrow())
-                        .orElse(escrowed).withEndpointsHook(escrowed.endpointsHook());
+                        .orElse(escrowed)
+                        .withEndpointsHook(escrowed.endpointsHook());
         var configured =
                 spec.backup().store().orElse(new StoreAddress.Directory(directory.store()));
         spec = configured.equals(address.asOf(Optional.empty())) ? spec : spec.withStore(address);
@@ -228,7 +229,8 @@ public record ManagerRecovery(
             throws IOException, InterruptedException {
         var directory = app.stateDirectory();
         try (var cluster = app.open(candidate.spec().name());
-                var store = ClusterStore.open(directory, cluster, address.time().map(_ -> address))) {
+                var store =
+                        ClusterStore.open(directory, cluster, address.time().map(_ -> address))) {
             var signed = candidate.escrow().signed();
             if (store.repository().escrow().newest(signed.signer(), cluster.record().createdAt())
                     > signed.sequence()) {
@@ -237,10 +239,12 @@ public record ManagerRecovery(
                                 + " the store");
             }
             if (address.time().isPresent()) {
-warnings.add("the spec names the store as it is now; set another backup.store before you start the daemon");
-} else {
-Jobs.scanNow(directory, cluster, app.clock());
-}
+                warnings.add(
+                        "the spec names the store as it is now; set another backup.store before you"
+                                + " start the daemon");
+            } else {
+                Jobs.scanNow(directory, cluster, app.clock());
+            }
             var service = new StatusService(app);
             var seen = service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
             var differences = new EscrowDifferences(cluster, seen);
@@ -251,7 +255,9 @@ Jobs.scanNow(directory, cluster, app.clock());
             } else if (!seen.has(Condition.Type.ESCROW_OUTDATED)) {
                 return seen;
             }
-            if (address.time().isEmpty()) { new EscrowService(directory, app.clock()).updateAll(progress); }
+            if (address.time().isEmpty()) {
+                new EscrowService(directory, app.clock()).updateAll(progress);
+            }
             return service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
         }
     }

@@ -103,10 +103,11 @@ public record DrillService(AppContext app, BackupScope scope) {
 
     /// Stores the result, raises the backup's verification level, and updates restore estimates.
     public void record(Plan plan, DrillRecord drill) throws IOException, InterruptedException {
-if (scope.address().time().isPresent()) {
-// A drill of the past says nothing about the present store.
-return; }
-save(drill);
+        if (scope.address().time().isPresent()) {
+            // A drill of the past says nothing about the present store.
+            return;
+        }
+        save(drill);
         var chain = plan.restore().point().chain();
         var verification = verification(drill, chain.base().manifest());
         if (verification.isPresent()) {

@@ -44,7 +44,7 @@ public record ClusterStatus(
     /// The address of the backup store, and whether new backups are encrypted.
     ///
     /// @param protection as of the last scan, such as `versioned, locked for 30 days`
-public record BackupTarget(String store, boolean encrypted, String protection) {}
+    public record BackupTarget(String store, boolean encrypted, String protection) {}
 
     /// The earliest expiry among the cluster's certificates in the state directory.
     public record Certificates(Optional<String> earliestExpiry) {}

@@ -42,7 +42,7 @@ public record Condition(
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),
         ALARM("Alarm", Severity.CRITICAL),
         BACKUPS_MISSING("BackupsMissing", Severity.CRITICAL),
-RPO_MISSED("RpoMissed", Severity.CRITICAL),
+        RPO_MISSED("RpoMissed", Severity.CRITICAL),
         RTO_MISSED("RtoMissed", Severity.CRITICAL),
         DATA_MISMATCH("DataMismatch", Severity.DEGRADED),
         LIFECYCLE_INCOMPLETE("LifecycleIncomplete", Severity.DEGRADED),
@@ -117,7 +117,8 @@ RPO_MISSED("RpoMissed", Severity.CRITICAL),
     /// Returns whether backups fail or may not be restorable.
     public boolean concernsBackups() {
         return switch (type) {
-            case BACKUPS_MISSING, RPO_MISSED, STORE_UNREACHABLE, ARCHIVE_FAILING, DRILL_FAILED -> true;
+            case BACKUPS_MISSING, RPO_MISSED, STORE_UNREACHABLE, ARCHIVE_FAILING, DRILL_FAILED ->
+                    true;
             case JOB_FAILING -> !subject.equals(JobType.DEFRAG.text());
             default -> false;
         };

@@ -86,7 +86,7 @@ public final class Conditions {
         }
         state.store().problem().map(Conditions::stateUnavailable).ifPresent(conditions::add);
         store.ifPresent(conditions::add);
-StoreCondition.of(state, spec).ifPresent(conditions::add);
+        StoreCondition.of(state, spec).ifPresent(conditions::add);
         DataComparison.file(state)
                 .readIfValid()
                 .flatMap(last -> last.condition(spec, view))

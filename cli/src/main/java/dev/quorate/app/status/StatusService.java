@@ -1,7 +1,5 @@
 package dev.quorate.app.status;
 
-import dev.quorate.backup.store.StoreProtection;
-import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -12,6 +10,8 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.Conditions.Diagnosis;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
@@ -119,7 +119,10 @@ public record StatusService(AppContext app) {
                 new ClusterStatus.BackupTarget(
                         ClusterStore.address(app.stateDirectory(), cluster).toString(),
                         !cluster.spec().backup().recipients().isEmpty(),
-StoreCondition.inventory(cluster.state(), cluster.spec()).map(StoreInventory::protection).orElse(StoreProtection.UNKNOWN).text()),
+                        StoreCondition.inventory(cluster.state(), cluster.spec())
+                                .map(StoreInventory::protection)
+                                .orElse(StoreProtection.UNKNOWN)
+                                .text()),
                 recovery,
                 new ClusterStatus.Certificates(expiry.map(Text::time)),
                 operation.map(holder ->

@@ -6,6 +6,7 @@ import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.directory.StoredClusterState;
+
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
@@ -14,21 +15,36 @@ import java.util.Optional;
 final class StoreCondition {
     private StoreCondition() {}
 
-    static Optional<StoreInventory> inventory(StoredClusterState state, ClusterSpec spec) throws IOException {
-        return StoreInventory.read(state).filter(last -> spec.backup().store().stream().allMatch(store -> store.identity().equals(last.store())));
+    static Optional<StoreInventory> inventory(StoredClusterState state, ClusterSpec spec)
+            throws IOException {
+        return StoreInventory.read(state)
+                .filter(last ->
+                        spec.backup().store().stream()
+                                .allMatch(store -> store.identity().equals(last.store())));
     }
 
     static Optional<Condition> of(StoredClusterState state, ClusterSpec spec) throws IOException {
-        return inventory(state, spec).flatMap(last -> last.loss().map(loss ->
-            Condition.of(Type.BACKUPS_MISSING,
-                "objects that Quorate did not prune were deleted or overwritten in the backup store after %s: %s".formatted(Text.time(last.intactAt()), loss))
-            .withRemedy(remedy(spec.name(), last))));
+        return inventory(state, spec)
+                .flatMap(last ->
+                        last.loss()
+                                .map(loss ->
+                                        Condition.of(
+                                                        Type.BACKUPS_MISSING,
+                                                        "objects that Quorate did not prune were deleted or overwritten in the backup store after %s: %s"
+                                                                .formatted(
+                                                                        Text.time(last.intactAt()),
+                                                                        loss))
+                                                .withRemedy(remedy(spec.name(), last))));
     }
 
     private static String remedy(String cluster, StoreInventory last) {
-        var past = last.protection().equals(StoreProtection.NONE) ? "" :
-            "quorate backup window -c %s --store-time %s  # the bucket before the loss; see docs/guide/ransomware.md\n"
-               .formatted(cluster, last.intactAt().truncatedTo(ChronoUnit.MILLIS));
-        return past + "quorate backup now -c %1$s\nquorate backup accept-loss -c %1$s  # only if the objects are no longer needed".formatted(cluster);
+        var past =
+                last.protection().equals(StoreProtection.NONE)
+                        ? ""
+                        : "quorate backup window -c %s --store-time %s  # the bucket before the loss; see docs/guide/ransomware.md\n"
+                                .formatted(cluster, last.intactAt().truncatedTo(ChronoUnit.MILLIS));
+        return past
+                + "quorate backup now -c %1$s\nquorate backup accept-loss -c %1$s  # only if the objects are no longer needed"
+                        .formatted(cluster);
     }
 }

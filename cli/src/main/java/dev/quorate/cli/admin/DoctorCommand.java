@@ -17,8 +17,9 @@ import java.io.IOException;
         description = {
             "Check whether this machine can run etcd clusters",
             "Checks Java, etcd binaries, the state directory, disk space, fsync latency, the clock,"
-                    + " ports, the open file limit, required programs, and the versioning and Object Lock of backup buckets. Changes nothing. To check"
-                    + " servers, use quorate host check.",
+                + " ports, the open file limit, required programs, and the versioning and Object"
+                + " Lock of backup buckets. Changes nothing. To check servers, use quorate host"
+                + " check.",
             "Exits with 3 if there are warnings, and with 4 if clusters cannot run on this machine."
         },
         footer = {"  quorate doctor", "  quorate doctor -o json"})

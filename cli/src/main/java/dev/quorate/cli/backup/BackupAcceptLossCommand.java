@@ -6,16 +6,21 @@ import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+
 import java.io.IOException;
 import java.util.Optional;
 
 /// Implements `quorate backup accept-loss`.
 @Command(
         name = "accept-loss",
-        description = {"Stop reporting backups that were deleted outside Quorate",
-          "Checks the store again, lists what is missing, and ends the BackupsMissing condition. The store is not changed."},
+        description = {
+            "Stop reporting backups that were deleted outside Quorate",
+            "Checks the store again, lists what is missing, and ends the BackupsMissing condition."
+                    + " The store is not changed."
+        },
         footer = {"  quorate backup accept-loss -c prod"})
 public final class BackupAcceptLossCommand extends BaseCommand {
     @Mixin private ClusterOption option;
@@ -36,8 +41,12 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                 terminal.confirm(confirm, "Stop reporting this loss");
                 inventory.acceptLoss(cluster.state());
             }
-            var text = accept ? "The loss is accepted." : loss.isPresent() ? "Nothing was changed." : "Nothing is missing.";
-            terminal.print(new Result(confirm.dryRun, loss), output.format, _ -> terminal.data(text));
+            var text =
+                    accept
+                            ? "The loss is accepted."
+                            : loss.isPresent() ? "Nothing was changed." : "Nothing is missing.";
+            terminal.print(
+                    new Result(confirm.dryRun, loss), output.format, _ -> terminal.data(text));
             return ExitCode.DONE;
         }
     }

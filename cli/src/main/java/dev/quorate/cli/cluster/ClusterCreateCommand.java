@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.backup.EscrowService;
@@ -13,6 +12,7 @@ import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
@@ -95,10 +95,13 @@ public final class ClusterCreateCommand extends ChangeCommand {
         new ServerCheck(app(), new Servers(plan.spec(), source.file))
                 .requireForNewCluster(terminal);
         var backup = plan.spec().backup();
-if (backup.recipients().isEmpty() && backup.store().orElse(null) instanceof StoreAddress.S3 store) {
-terminal.note("warning: backups in %s are not encrypted, and they contain every secret in etcd; set backup.encryption.recipients to a key from age-keygen".formatted(store));
-}
-if (change.dryRun) {
+        if (backup.recipients().isEmpty()
+                && backup.store().orElse(null) instanceof StoreAddress.S3 store) {
+            terminal.note(
+                    "warning: backups in %s are not encrypted, and they contain every secret in etcd; set backup.encryption.recipients to a key from age-keygen"
+                            .formatted(store));
+        }
+        if (change.dryRun) {
             var dryRun = creator.dryRun(plan);
             var summary =
                     "Would create cluster \"%s\": %s, etcd %s, on %s. Nothing was changed."

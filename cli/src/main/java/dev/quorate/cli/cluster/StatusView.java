@@ -59,9 +59,9 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         add(lines, "Database", database());
         add(lines, "Backups", backups(status.backup(), recovery));
         if (status.backup().store().startsWith("s3:")) {
-add(lines, "Bucket", status.backup().protection());
-}
-add(lines, "Recovery", recovery(recovery));
+            add(lines, "Bucket", status.backup().protection());
+        }
+        add(lines, "Recovery", recovery(recovery));
         archiving(recovery).ifPresent(text -> add(lines, "Archiving", text));
         if (wide) {
             add(

@@ -1,13 +1,11 @@
 package dev.quorate.cli.command;
 
-import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.cli.option.StoreOptions;
-import dev.quorate.app.backup.BackupScope;
-import java.util.Optional;
-import java.io.IOException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.EscrowService;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +14,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
+import java.io.IOException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /// The base class of commands. A command parses its arguments, calls a service, prints the result
@@ -69,13 +69,13 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     }
 
     @Override
-public final StoreAddress configuredStore(@Nullable String cluster) throws IOException {
-try (var scope = BackupScope.openForReading(app(), cluster, Optional.empty())) {
-return scope.address();
-}
-}
+    public final StoreAddress configuredStore(@Nullable String cluster) throws IOException {
+        try (var scope = BackupScope.openForReading(app(), cluster, Optional.empty())) {
+            return scope.address();
+        }
+    }
 
-protected final Caller caller() {
+    protected final Caller caller() {
         return Caller.of(environment().variables());
     }
 

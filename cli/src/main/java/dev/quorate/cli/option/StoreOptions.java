@@ -1,20 +1,20 @@
 package dev.quorate.cli.option;
 
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
-import java.time.temporal.ChronoUnit;
-import java.time.ZoneId;
-import java.time.Instant;
-import java.io.IOException;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,19 +24,22 @@ import java.util.regex.Pattern;
 /// The options that select a backup store other than the one in the spec.
 public final class StoreOptions {
     /// A command that can look up the store in a cluster's spec.
-public interface Configured {
-/// @param cluster null for the only cluster
-StoreAddress configuredStore(@Nullable String cluster) throws IOException;
-}
+    public interface Configured {
+        /// @param cluster null for the only cluster
+        StoreAddress configuredStore(@Nullable String cluster) throws IOException;
+    }
 
-/// Matches commands that accept these options. Schedule commands always use the spec's store.
+    /// Matches commands that accept these options. Schedule commands always use the spec's store.
     private static final Pattern COMMAND =
             Pattern.compile(
-                    "quorate (?:backup (?!schedule|accept-loss)|restore |kube |dr )[^;:#\\n]*?-c [a-z0-9-]+");
+                    "quorate (?:backup (?!schedule|accept-loss)|restore |kube |dr )[^;:#\\n]*?-c"
+                            + " [a-z0-9-]+");
 
-    private static final Pattern WRITING = Pattern.compile("quorate backup (?:now|prune|hold|release|import)\\b");
+    private static final Pattern WRITING =
+            Pattern.compile("quorate backup (?:now|prune|hold|release|import)\\b");
 
-@Option(names = "--store",
+    @Option(
+            names = "--store",
             paramLabel = "ADDRESS",
             description =
                     "Backup store: file:///DIR or s3://BUCKET/PREFIX (default: the store in the"
@@ -83,41 +86,61 @@ StoreAddress configuredStore(@Nullable String cluster) throws IOException;
 
     private Optional<Instant> time = Optional.empty();
 
-@Spec(Spec.Target.MIXEE) private CommandSpec command;
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec command;
 
-/// Resolves a relative time once, so that suggested commands read the same objects.
-@Option(names = "--store-time", paramLabel = "TIME", description = "Read a versioned bucket as it was just before this time, such as 2026-01-02T03:04:05Z or now-2h. Commands that write to the store refuse it.")
-void time(String text) {
-var now = Instant.now();
-try {
-time = Optional.of(TimePoint.parse(text, now.truncatedTo(ChronoUnit.SECONDS), ZoneId.systemDefault()));
-} catch (IllegalArgumentException invalid) {
-throw new ParameterException(command.commandLine(), "--store-time: " + invalid.getMessage());
-}
-if (time.get().isAfter(now)) {
-throw new ParameterException(command.commandLine(), "--store-time: %s is in the future".formatted(text));
-}
-}
+    /// Resolves a relative time once, so that suggested commands read the same objects.
+    @Option(
+            names = "--store-time",
+            paramLabel = "TIME",
+            description =
+                    "Read a versioned bucket as it was just before this time, such as"
+                        + " 2026-01-02T03:04:05Z or now-2h. Commands that write to the store refuse"
+                        + " it.")
+    void time(String text) {
+        var now = Instant.now();
+        try {
+            time =
+                    Optional.of(
+                            TimePoint.parse(
+                                    text,
+                                    now.truncatedTo(ChronoUnit.SECONDS),
+                                    ZoneId.systemDefault()));
+        } catch (IllegalArgumentException invalid) {
+            throw new ParameterException(
+                    command.commandLine(), "--store-time: " + invalid.getMessage());
+        }
+        if (time.get().isAfter(now)) {
+            throw new ParameterException(
+                    command.commandLine(), "--store-time: %s is in the future".formatted(text));
+        }
+    }
 
-/// Returns the address given with `--store`, or the spec's address with `--store-time`, if any.
-public Optional<StoreAddress> address(CommandLine commandLine) throws IOException {
-var address = given(commandLine);
-if (address.isEmpty() && time.isPresent() && commandLine.getCommand() instanceof Configured configured) {
-var cluster = command.findOption("--cluster");
-address = Optional.of(configured.configuredStore(cluster == null ? null : cluster.getValue()));
-}
-return address.map(each -> each.asOf(time));
-}
+    /// Returns the address given with `--store`, or the spec's address with `--store-time`, if any.
+    public Optional<StoreAddress> address(CommandLine commandLine) throws IOException {
+        var address = given(commandLine);
+        if (address.isEmpty()
+                && time.isPresent()
+                && commandLine.getCommand() instanceof Configured configured) {
+            var cluster = command.findOption("--cluster");
+            address =
+                    Optional.of(
+                            configured.configuredStore(
+                                    cluster == null ? null : cluster.getValue()));
+        }
+        return address.map(each -> each.asOf(time));
+    }
 
-/// Returns the address given with `--store`, if any, for a command that writes to the store.
-public Optional<StoreAddress> addressForWriting(CommandLine commandLine) {
-if (time.isPresent()) {
-throw new ParameterException(commandLine, "--store-time is read-only, but this command writes to the store");
-}
-return given(commandLine);
-}
+    /// Returns the address given with `--store`, if any, for a command that writes to the store.
+    public Optional<StoreAddress> addressForWriting(CommandLine commandLine) {
+        if (time.isPresent()) {
+            throw new ParameterException(
+                    commandLine, "--store-time is read-only, but this command writes to the store");
+        }
+        return given(commandLine);
+    }
 
-private Optional<StoreAddress> given(CommandLine commandLine) {
+    private Optional<StoreAddress> given(CommandLine commandLine) {
         if (store == null) {
             if (location().stream().anyMatch(argument -> argument.startsWith("--s3-"))) {
                 throw new ParameterException(commandLine, "--s3-* options require --store");
@@ -140,12 +163,12 @@ private Optional<StoreAddress> given(CommandLine commandLine) {
 
     /// Returns the given options as command-line arguments.
     public List<String> arguments() {
-var arguments = location();
-time.ifPresent(past -> add(arguments, "--store-time", past.toString()));
-return arguments;
-}
+        var arguments = location();
+        time.ifPresent(past -> add(arguments, "--store-time", past.toString()));
+        return arguments;
+    }
 
-private List<String> location() {
+    private List<String> location() {
         var arguments = new ArrayList<String>();
         add(arguments, "--store", store);
         add(arguments, "--s3-endpoint", endpoint);
@@ -165,7 +188,13 @@ private List<String> location() {
         return next.contains("--store")
                 ? next
                 : COMMAND.matcher(next)
-                        .replaceAll(found -> Matcher.quoteReplacement(found.group() + ShellText.arguments(WRITING.matcher(found.group()).lookingAt() ? location() : arguments())));
+                        .replaceAll(found ->
+                                Matcher.quoteReplacement(
+                                        found.group()
+                                                + ShellText.arguments(
+                                                        WRITING.matcher(found.group()).lookingAt()
+                                                                ? location()
+                                                                : arguments())));
     }
 
     private static void add(List<String> arguments, String name, @Nullable String value) {

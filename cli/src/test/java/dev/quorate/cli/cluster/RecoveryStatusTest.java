@@ -63,7 +63,8 @@ class RecoveryStatusTest {
             assertThat(recovery.rpo()).isEqualTo(Duration.ofMinutes(suspect ? 305 : 5));
             assertThat(
                             StatusView.backups(
-                                    new ClusterStatus.BackupTarget("s3://etcd-backups", true, "unknown"),
+                                    new ClusterStatus.BackupTarget(
+                                            "s3://etcd-backups", true, "unknown"),
                                     recovery))
                     .startsWith(
                             "s3://etcd-backups/dev, encrypted; last " + (suspect ? "5h" : "5m"));

@@ -216,10 +216,23 @@ public record ClusterSpec(
     }
 
     public ClusterSpec withEndpointsHook(List<String> wanted) {
-return new ClusterSpec(name, version, members, hosts, etcd, tls, replacement, backup, objectives, drills, defrag, wanted, external);
-}
+        return new ClusterSpec(
+                name,
+                version,
+                members,
+                hosts,
+                etcd,
+                tls,
+                replacement,
+                backup,
+                objectives,
+                drills,
+                defrag,
+                wanted,
+                external);
+    }
 
-public ClusterSpec withMembers(int wanted) {
+    public ClusterSpec withMembers(int wanted) {
         return with(wanted, hosts);
     }
 

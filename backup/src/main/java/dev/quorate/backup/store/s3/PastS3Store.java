@@ -2,6 +2,7 @@ package dev.quorate.backup.store.s3;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -15,7 +16,9 @@ import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.manager.spec.value.StoreAddress;
+
 import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -36,7 +39,8 @@ public final class PastS3Store implements BackupStore {
     private final int attempts;
 
     /// Saves a listing for each object that is read. The past does not change.
-    private final Cache<ObjectKey, Version> listed = CacheBuilder.newBuilder().maximumSize(CACHED_VERSIONS).build();
+    private final Cache<ObjectKey, Version> listed =
+            CacheBuilder.newBuilder().maximumSize(CACHED_VERSIONS).build();
 
     private volatile boolean checked;
 
@@ -62,7 +66,8 @@ public final class PastS3Store implements BackupStore {
 
     @Override
     public InputStream open(ObjectKey key, long offset) throws IOException {
-        var version = version(key).orElseThrow(() -> new NoSuchFileException(bucket.key(key.text())));
+        var version =
+                version(key).orElseThrow(() -> new NoSuchFileException(bucket.key(key.text())));
         return offset == version.object().bytes()
                 ? InputStream.nullInputStream()
                 : S3Download.open(bucket, key.text(), version.id(), offset, attempts);
@@ -71,8 +76,11 @@ public final class PastS3Store implements BackupStore {
     private Optional<Version> version(ObjectKey key) throws IOException {
         var known = listed.getIfPresent(key);
         try {
-            return known != null ? Optional.of(known)
-                : versions(key.text()).findFirst().filter(first -> first.object().key().equals(key));
+            return known != null
+                    ? Optional.of(known)
+                    : versions(key.text())
+                            .findFirst()
+                            .filter(first -> first.object().key().equals(key));
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
@@ -80,14 +88,20 @@ public final class PastS3Store implements BackupStore {
 
     private Stream<Version> versions(String prefix) throws IOException {
         if (!checked && protection().equals(StoreProtection.NONE)) {
-            throw new OperatorException(Failure.BAD_INPUT, ErrorCode.STORE_NOT_VERSIONED,
-                "cannot read %s as of an earlier time: the bucket is not versioned".formatted(address),
-                "Nothing was changed.", "run the command without --store-time");
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.STORE_NOT_VERSIONED,
+                    "cannot read %s as of an earlier time: the bucket is not versioned"
+                            .formatted(address),
+                    "Nothing was changed.",
+                    "run the command without --store-time");
         }
         checked = true;
         var listing = new Listing(prefix);
         listing.fetch();
-        return Stream.generate(listing::next).takeWhile(Optional::isPresent).map(Optional::orElseThrow);
+        return Stream.generate(listing::next)
+                .takeWhile(Optional::isPresent)
+                .map(Optional::orElseThrow);
     }
 
     /// Selects the last version of each key before the time, holding one page in memory.
@@ -124,25 +138,42 @@ public final class PastS3Store implements BackupStore {
 
         void fetch() throws IOException {
             var page = bucket.versions(prefix, keyMarker, versionMarker);
-            page.versions().forEach(each -> add(each.key(), each.size(), each.lastModified(), Objects.requireNonNullElse(each.versionId(), "null")));
+            page.versions()
+                    .forEach(each ->
+                            add(
+                                    each.key(),
+                                    each.size(),
+                                    each.lastModified(),
+                                    Objects.requireNonNullElse(each.versionId(), "null")));
             page.deleteMarkers().forEach(each -> add(each.key(), 0, each.lastModified(), null));
             complete = !Boolean.TRUE.equals(page.isTruncated());
-            if (!complete && (page.nextKeyMarker() == null
-                    || (page.nextKeyMarker().equals(keyMarker) && Objects.equals(page.nextVersionIdMarker(), versionMarker)))) {
-                throw S3Listing.unusable(ErrorCode.STORE_LIST_CUT_OFF, "it is truncated but cannot be continued",
-                    "use a server that supports ListObjectVersions");
+            if (!complete
+                    && (page.nextKeyMarker() == null
+                            || (page.nextKeyMarker().equals(keyMarker)
+                                    && Objects.equals(
+                                            page.nextVersionIdMarker(), versionMarker)))) {
+                throw S3Listing.unusable(
+                        ErrorCode.STORE_LIST_CUT_OFF,
+                        "it is truncated but cannot be continued",
+                        "use a server that supports ListObjectVersions");
             }
             keyMarker = page.nextKeyMarker();
             versionMarker = page.nextVersionIdMarker();
         }
 
-        /// Times may be truncated to seconds. Among equal times, the first version is the newest, and
-        /// data is preferred to a delete marker.
+        /// Times may be truncated to seconds. Among equal times, the first version is the newest,
+        /// and data is preferred to a delete marker.
         private void add(String name, long bytes, Instant modified, @Nullable String id) {
             ObjectKey.ofListed(bucket.relative(name))
-                .filter(_ -> modified.isBefore(time))
-                .ifPresent(key -> selected.merge(key, new Version(new StoredObject(key, bytes, modified), id),
-                    (first, next) -> modified.isAfter(first.object().modified()) ? next : first));
+                    .filter(_ -> modified.isBefore(time))
+                    .ifPresent(key ->
+                            selected.merge(
+                                    key,
+                                    new Version(new StoredObject(key, bytes, modified), id),
+                                    (first, next) ->
+                                            modified.isAfter(first.object().modified())
+                                                    ? next
+                                                    : first));
         }
     }
 

@@ -1,9 +1,6 @@
 package dev.quorate.backup.store.s3;
 
 import dev.quorate.backup.store.StoreProtection;
-import software.amazon.awssdk.services.s3.model.EncodingType;
-import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
-import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -15,9 +12,12 @@ import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.EncodingType;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -93,19 +93,23 @@ final class S3Bucket implements AutoCloseable {
     }
 
     /// Lists one page of the versions and delete markers whose names have the given prefix.
-ListObjectVersionsResponse versions(String namePrefix, @Nullable String keyMarker, @Nullable String versionMarker) throws IOException {
-var request = ListObjectVersionsRequest.builder().bucket(bucket).prefix(prefix + namePrefix);
-request.keyMarker(keyMarker).versionIdMarker(versionMarker);
-// XML cannot represent every key, and an attacker chooses some.
-request.encodingType(EncodingType.URL);
-return call(S3Operation.LIST_VERSIONS, "", () -> client.listObjectVersions(request.build()));
-}
+    ListObjectVersionsResponse versions(
+            String namePrefix, @Nullable String keyMarker, @Nullable String versionMarker)
+            throws IOException {
+        var request =
+                ListObjectVersionsRequest.builder().bucket(bucket).prefix(prefix + namePrefix);
+        request.keyMarker(keyMarker).versionIdMarker(versionMarker);
+        // XML cannot represent every key, and an attacker chooses some.
+        request.encodingType(EncodingType.URL);
+        return call(
+                S3Operation.LIST_VERSIONS, "", () -> client.listObjectVersions(request.build()));
+    }
 
-StoreProtection protection() throws IOException {
-return call(S3Operation.LIST, "", new BucketSettings(client, bucket)::protection);
-}
+    StoreProtection protection() throws IOException {
+        return call(S3Operation.LIST, "", new BucketSettings(client, bucket)::protection);
+    }
 
-/// Lists the top-level folders without the objects in them.
+    /// Lists the top-level folders without the objects in them.
     List<String> folders() throws IOException {
         return call(
                 S3Operation.LIST,
@@ -146,12 +150,16 @@ return call(S3Operation.LIST, "", new BucketSettings(client, bucket)::protection
     }
 
     /// @throws NoSuchFileException if the object does not exist
-    ResponseInputStream<GetObjectResponse> get(String name, @Nullable String version, long offset) throws IOException {
-var request = GetObjectRequest.builder().bucket(bucket).key(prefix + name).versionId(version);
+    ResponseInputStream<GetObjectResponse> get(String name, @Nullable String version, long offset)
+            throws IOException {
+        var request =
+                GetObjectRequest.builder().bucket(bucket).key(prefix + name).versionId(version);
         if (offset > 0) {
             request.range("bytes=%d-".formatted(offset));
         }
-        var found = call(version == null ? S3Operation.GET : S3Operation.GET_VERSION,
+        var found =
+                call(
+                        version == null ? S3Operation.GET : S3Operation.GET_VERSION,
                         name,
                         () -> {
                             try {

@@ -1,6 +1,7 @@
 package dev.quorate.backup.store.s3;
 
 import org.jspecify.annotations.Nullable;
+
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.exception.AbortedException;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
@@ -23,7 +24,7 @@ final class S3Download extends InputStream {
     private final S3Bucket bucket;
     private final String name;
     private final @Nullable String version;
-private final int attempts;
+    private final int attempts;
     private final String etag;
     private final long end;
     private ResponseInputStream<GetObjectResponse> current;
@@ -33,12 +34,14 @@ private final int attempts;
 
     private S3Download(
             S3Bucket bucket,
-            String name, @Nullable String version, int attempts,
+            String name,
+            @Nullable String version,
+            int attempts,
             long offset,
             ResponseInputStream<GetObjectResponse> first) {
         this.bucket = bucket;
         this.name = name;
-this.version = version;
+        this.version = version;
         this.attempts = attempts;
         this.current = first;
         this.position = offset;
@@ -48,7 +51,8 @@ this.version = version;
     }
 
     /// @param version null for the current version
-static S3Download open(S3Bucket bucket, String name, @Nullable String version, long offset, int attempts)
+    static S3Download open(
+            S3Bucket bucket, String name, @Nullable String version, long offset, int attempts)
             throws IOException {
         var first = bucket.get(name, version, offset);
         checkRange(first, offset, name);

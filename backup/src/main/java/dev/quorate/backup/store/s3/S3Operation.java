@@ -5,8 +5,8 @@ enum S3Operation {
     LIST("s3:ListBucket", false),
     GET("s3:GetObject", false),
     LIST_VERSIONS("s3:ListBucketVersions", false),
-GET_VERSION("s3:GetObjectVersion", false),
-PUT("s3:PutObject", true),
+    GET_VERSION("s3:GetObjectVersion", false),
+    PUT("s3:PutObject", true),
     ABORT("s3:AbortMultipartUpload", true),
     LIST_UPLOADS("s3:ListBucketMultipartUploads", false),
     DELETE("s3:DeleteObject", true);

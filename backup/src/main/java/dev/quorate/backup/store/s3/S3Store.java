@@ -1,6 +1,5 @@
 package dev.quorate.backup.store.s3;
 
-import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -13,6 +12,7 @@ import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.PutResult.AlreadyExists;
 import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.backup.store.StoreCapabilities;
+import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.io.ContentDigest;
@@ -252,10 +252,12 @@ public final class S3Store implements BackupStore {
     }
 
     @Override
-public StoreProtection protection() throws IOException { return bucket.protection(); }
+    public StoreProtection protection() throws IOException {
+        return bucket.protection();
+    }
 
-@Override
-public void close() {
+    @Override
+    public void close() {
         bucket.close();
     }
 }

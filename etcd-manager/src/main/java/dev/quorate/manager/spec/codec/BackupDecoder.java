@@ -164,7 +164,8 @@ public final class BackupDecoder {
                 s3.optional(
                         "storageClass",
                         value -> StoreAddressParser.storageClass(value.text()),
-                        "use a storage class, for example STANDARD_IA"), Optional.empty());
+                        "use a storage class, for example STANDARD_IA"),
+                Optional.empty());
     }
 
     private static String region(Scalar value) {

@@ -2,11 +2,11 @@ package dev.quorate.manager.spec.value;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
-import java.time.Instant;
 import dev.quorate.OperatorException;
 
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -20,26 +20,37 @@ public sealed interface StoreAddress {
     }
 
     /// Returns the time as of which the store is read. Such a store is read-only.
-default Optional<Instant> time() { return Optional.empty(); }
+    default Optional<Instant> time() {
+        return Optional.empty();
+    }
 
-/// Returns the address of the store as it was at a time, or as it is now.
-///
-/// @throws OperatorException (bad input) for a time and a store without versions
-default StoreAddress asOf(Optional<Instant> time) {
-if (time.isPresent()) {
-throw new OperatorException(Failure.BAD_INPUT, ErrorCode.STORE_NOT_VERSIONED,
-"cannot read %s as of an earlier time: a directory has no versions".formatted(this), "Nothing was changed.", "run the command without --store-time");
-}
-return this;
-}
+    /// Returns the address of the store as it was at a time, or as it is now.
+    ///
+    /// @throws OperatorException (bad input) for a time and a store without versions
+    default StoreAddress asOf(Optional<Instant> time) {
+        if (time.isPresent()) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.STORE_NOT_VERSIONED,
+                    "cannot read %s as of an earlier time: a directory has no versions"
+                            .formatted(this),
+                    "Nothing was changed.",
+                    "run the command without --store-time");
+        }
+        return this;
+    }
 
-/// Returns the error for an attempt to write to a store that has a [#time].
-default OperatorException readOnly() {
-return new OperatorException(Failure.BAD_INPUT, ErrorCode.USAGE, "--store-time is read-only, but this command writes to %s".formatted(this),
-"Nothing was changed.", "run the command without --store-time");
-}
+    /// Returns the error for an attempt to write to a store that has a [#time].
+    default OperatorException readOnly() {
+        return new OperatorException(
+                Failure.BAD_INPUT,
+                ErrorCode.USAGE,
+                "--store-time is read-only, but this command writes to %s".formatted(this),
+                "Nothing was changed.",
+                "run the command without --store-time");
+    }
 
-/// A directory on this machine.
+    /// A directory on this machine.
     ///
     /// @param path absolute and normalized
     record Directory(Path path) implements StoreAddress {
@@ -60,18 +71,33 @@ return new OperatorException(Failure.BAD_INPUT, ErrorCode.USAGE, "--store-time i
     ///
     /// @param prefix without leading or trailing slashes; empty for the whole bucket
     record S3(String bucket, String prefix, Options options) implements StoreAddress {
-@Override
-public String identity() {
-return this + options.endpoint().map(server -> " at " + server).orElse("") + time().map(time -> " as of " + time).orElse("");
-}
+        @Override
+        public String identity() {
+            return this
+                    + options.endpoint().map(server -> " at " + server).orElse("")
+                    + time().map(time -> " as of " + time).orElse("");
+        }
 
-@Override
-public Optional<Instant> time() { return options.time(); }
+        @Override
+        public Optional<Instant> time() {
+            return options.time();
+        }
 
-@Override
-public StoreAddress asOf(Optional<Instant> time) {
-return new S3(bucket, prefix, new Options(options.endpoint, options.region, options.pathStyle, options.caFile, options.profile, options.kmsKeyId, options.storageClass, time));
-}
+        @Override
+        public StoreAddress asOf(Optional<Instant> time) {
+            return new S3(
+                    bucket,
+                    prefix,
+                    new Options(
+                            options.endpoint,
+                            options.region,
+                            options.pathStyle,
+                            options.caFile,
+                            options.profile,
+                            options.kmsKeyId,
+                            options.storageClass,
+                            time));
+        }
 
         @Override
         public String toString() {
@@ -95,8 +121,9 @@ return new S3(bucket, prefix, new Options(options.endpoint, options.region, opti
             Optional<Path> caFile,
             Optional<String> profile,
             Optional<String> kmsKeyId,
-            Optional<String> storageClass, Optional<Instant> time) {
-public static final Options NONE =
+            Optional<String> storageClass,
+            Optional<Instant> time) {
+        public static final Options NONE =
                 new Options(Optional.empty(), Optional.empty(), false, Optional.empty());
 
         private static final Pattern LOOPBACK =
@@ -112,7 +139,10 @@ public static final Options NONE =
                     region,
                     pathStyle,
                     caFile,
-                    Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
         }
 
         /// Validates and sets the profile and the settings of new objects.
@@ -129,7 +159,8 @@ public static final Options NONE =
                     caFile,
                     profile.map(StoreAddressParser::profile),
                     kmsKeyId.map(StoreAddressParser::kmsKeyId),
-                    storageClass.map(StoreAddressParser::storageClass), time);
+                    storageClass.map(StoreAddressParser::storageClass),
+                    time);
         }
 
         /// Returns true if traffic to the store leaves this machine without TLS.
