@@ -116,6 +116,13 @@ groups:
           summary: "The last successful snapshot of {{ $labels.cluster }} is more than two days old."
           description: "Run: quorate backup now -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+      - alert: QuorateBackupsMissing
+        expr: quorate_cluster_condition{type="BackupsMissing"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Backups of {{ $labels.cluster }} were deleted or overwritten outside Quorate."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-are-missing"
       - alert: QuorateJobOverdue
         expr: >
           time() - quorate_backup_schedule_last_success_timestamp_seconds

@@ -221,6 +221,20 @@ tests:
               summary: "The last successful snapshot of bad is more than two days old."
               description: "Run: quorate backup now -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+  - name: QuorateBackupsMissing
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", type="BackupsMissing", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", type="BackupsMissing", severity="critical"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateBackupsMissing
+        exp_alerts:
+          - exp_labels: {cluster: bad, type: BackupsMissing, severity: critical}
+            exp_annotations:
+              summary: "Backups of bad were deleted or overwritten outside Quorate."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-are-missing"
   - name: QuorateJobOverdue
     interval: 1m
     input_series:

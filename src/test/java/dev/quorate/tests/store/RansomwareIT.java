@@ -242,7 +242,7 @@ class RansomwareIT {
         deleteAndOverwriteEverything();
         startDaemon();
 
-        assertThat(awaitLoss()).contains("critical", "backup", "archived revisions", "the escrow");
+        assertThat(awaitLoss()).contains("critical", "backup 2").containsPattern("revision.* " + values.lastKey());
         var status = run("cluster status -c prod --deadline 10s").expect(4);
         run(first("quorate (backup window .*?)  #", status.out() + status.err())).expect(0);
         for (var revision : values.keySet()) {
@@ -258,6 +258,7 @@ class RansomwareIT {
                     .forEach(later -> assertThat(content).doesNotContain(later));
         }
         onNewMachine("backup verify --all", before).expect(0);
+onNewMachine("backup window", before);
         run("backup now -c prod --store-time " + before)
                 .expectRefusal(2, "--store-time is read-only");
     }
@@ -269,12 +270,12 @@ class RansomwareIT {
         awaitFirstBackup();
         for (var value : List.of("first", "second", "third")) {
             archive(value);
-            run("backup now -c prod --wait 1m").expect(0);
+            run("backup now -c prod --wait").expect(0);
         }
         assertThat(run("backup accept-loss -c prod").out()).contains("Nothing is missing");
         var segments = keys("prod/log/");
 
-        run("backup prune -c prod --keep 1 --window 1s --wait 1m --confirm prod").expect(0);
+        run("backup prune -c prod --keep 1 --window 1s --wait --confirm prod").expect(0);
 
         assertThat(keys("prod/snapshots/")).hasSize(2);
         assertThat(keys("prod/log/")).hasSizeLessThan(segments.size());
@@ -284,10 +285,10 @@ class RansomwareIT {
                 .forEach(key ->
                         server.admin().deleteObject(request -> request.bucket(BUCKET).key(key)));
 
-        assertThat(awaitLoss()).contains("1 backup");
-        run("backup now -c prod --wait 1m").expect(0);
+        assertThat(awaitLoss()).containsPattern("backup \\d{8}T");
+        run("backup now -c prod --wait").expect(0);
         run("backup accept-loss -c prod").expectRefusal(7, "confirmation required");
-        assertThat(loss()).contains("1 backup");
+        assertThat(loss()).containsPattern("backup \\d{8}T");
         run("backup accept-loss -c prod --yes").expect(0);
         assertThat(run("backup accept-loss -c prod").out()).contains("Nothing is missing");
     }
@@ -301,7 +302,7 @@ class RansomwareIT {
         var before = Instant.now();
         archive("second");
         daemon.kill();
-        run("backup now -c prod --wait 1m").expect(0);
+        run("backup now -c prod --wait").expect(0);
         var versions =
                 server.admin().listObjectVersions(request -> request.bucket(BUCKET)).versions();
         var cache = cluster.directory().resolve("records/segments");

@@ -144,6 +144,22 @@ class VersionedBucketIT {
     }
 
     @Test
+    void probe() throws Exception {
+        server.createLockedBucket("bucket");
+        var guide = java.nio.file.Files.readString(Path.of(System.getProperty("quorate.root"), "docs/guide/ransomware.md"));
+        var c = server.client(server.credentials(guide.split("```json")[1].split("```")[0].replace("etcd-backups","bucket")));
+        put("x", "authentic"); put("y", "authentic");
+        var t = Instant.now().toString();
+        Thread.sleep(3000);
+        c.putObject(r -> r.bucket("bucket").key("etcd/dev/x").overrideConfiguration(o -> o.putHeader("X-Minio-Source-Mtime", t)), RequestBody.fromString("pay"));
+        c.deleteObject(r -> r.bucket("bucket").key("etcd/dev/y").overrideConfiguration(o -> o.putHeader("X-Minio-Source-Mtime", t)));
+        var l = server.admin().listObjectVersions(r -> r.bucket("bucket"));
+        System.out.println("PROBE " + t + " now " + Instant.now());
+        l.versions().forEach(v -> System.out.println("PROBE " + v.key() + " " + v.size() + " " + v.lastModified() + " " + v.versionId()));
+        l.deleteMarkers().forEach(v -> System.out.println("PROBE marker " + v.key() + " " + v.lastModified()));
+    }
+
+    @Test
     void storesObjectsWithKmsKeyAndStorageClass() throws Exception {
         server.createLockedBucket("bucket");
         var options =

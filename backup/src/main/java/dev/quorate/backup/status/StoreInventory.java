@@ -1,5 +1,6 @@
 package dev.quorate.backup.status;
 
+import java.util.Set;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -34,8 +35,8 @@ import java.util.stream.Stream;
 /// @param store the identity of the store address
 /// @param at when the last scan began
 /// @param intactAt when the last scan began that found nothing missing
-/// @param expected everything that a scan found and that Quorate has not pruned
-/// @param missing the part of `expected` that the last scan did not find with a valid signature
+/// @param found what the last scan found with a valid signature
+/// @param missing what earlier scans found, Quorate has not pruned, and the last scan did not find
 /// @param watermark the end of the archive before the last scan
 /// @param newest the data of the newest backup, for a cheap check between scans
 public record StoreInventory(
@@ -44,19 +45,24 @@ public record StoreInventory(
         Instant at,
         Instant intactAt,
         StoreProtection protection,
-        Contents expected,
+        Contents found,
         Contents missing,
         Optional<ArchiveWatermark> watermark,
         Optional<Sample> newest) {
     private static final int FORMAT = 1;
+    private static final int EXAMPLES = 4;
 
-    /// @param backups the IDs of the backups
-    public record Contents(List<String> backups, List<Revisions> archive, boolean escrow) {
-        static final Contents NONE = new Contents(List.of(), List.of(), false);
+    /// @param objects the IDs of the backups, and the name of the escrow
+    public record Contents(List<String> objects, List<Revisions> archive) {
+        static final Contents NONE = new Contents(List.of(), List.of());
     }
 
     /// A range of archived revisions.
-    public record Revisions(String lineage, long first, long last) {}
+    public record Revisions(String lineage, long first, long last) {
+        Range<Long> range() {
+            return Range.closedOpen(first, last + 1);
+        }
+    }
 
     /// An object and its size.
     public record Sample(String key, long bytes) {}
@@ -90,121 +96,87 @@ public record StoreInventory(
                 Instant at)
                 throws IOException {
             var layout = new RepositoryLayout(catalog.cluster());
-            var own =
-                    catalog.backups().stream()
-                            .filter(backup ->
-                                    backup.complete()
-                                            && backup.signatureStatus().isSignedBy(trusted))
-                            .toList();
-            var found =
-                    new Contents(
-                            own.stream().map(backup -> backup.id().toString()).toList(),
-                            log.runs().stream()
-                                    .map(run ->
-                                            new Revisions(
-                                                    run.lineage().text(), run.first(), run.last()))
-                                    .toList(),
-                            source.find(layout.escrow()).isPresent());
-            var before = last.map(StoreInventory::expected).orElse(Contents.NONE);
-            var backups = new TreeSet<>(before.backups());
-            found.backups().forEach(backups::remove);
-            pruned(state).forEach(backups::remove);
-            var archived = new ArrayList<>(before.archive());
-            watermark
-                    .filter(_ -> last.isPresent() && !last.get().watermark().equals(watermark))
-                    .ifPresent(mark ->
-                            archived.add(
-                                    new Revisions(
-                                            mark.lineage(), mark.revision(), mark.revision())));
-            var explained =
-                    Stream.concat(
-                                    found.archive().stream(),
-                                    log.gaps().stream()
-                                            .filter(Gap::intended)
-                                            .map(gap ->
-                                                    new Revisions(
-                                                            gap.lineage().text(),
-                                                            gap.first(),
-                                                            gap.last())))
-                            .toList();
-            var missing =
-                    new Contents(
-                            List.copyOf(backups),
-                            subtract(archived, explained),
-                            before.escrow() && !found.escrow());
-            var expected =
-                    new Contents(
-                            concat(found.backups(), missing.backups()),
-                            concat(found.archive(), missing.archive()),
-                            found.escrow() || missing.escrow());
+            var objects = new ArrayList<String>();
+            var newest = Optional.<Sample>empty();
+            for (var backup : catalog.backups()) {
+                if (backup.complete() && backup.signatureStatus().isSignedBy(trusted)) {
+                    objects.add(backup.id().toString());
+                    var data = layout.data(backup.manifest()).text();
+                    newest = Optional.of(new Sample(data, backup.manifest().stored().bytes()));
+                }
+            }
+            source.find(layout.escrow()).ifPresent(escrow -> objects.add(escrow.key().text()));
+            var runs = new ArrayList<Revisions>();
+            for (var run : log.runs()) {
+                runs.add(new Revisions(run.lineage().text(), run.first(), run.last()));
+            }
+            var found = new Contents(objects, runs);
+            var missing = last.isEmpty() ? Contents.NONE : missing(last.get(), found, log.gaps());
+            var intactAt = missing.equals(Contents.NONE) ? at : last.orElseThrow().intactAt();
+            var protection = source.protection();
             return new StoreInventory(
-                    FORMAT,
-                    store,
-                    at,
-                    missing.equals(Contents.NONE) ? at : last.orElseThrow().intactAt(),
-                    source.protection(),
-                    expected,
-                    missing,
-                    watermark,
-                    own.stream()
-                            .reduce((_, later) -> later)
-                            .map(backup ->
-                                    new Sample(
-                                            layout.data(backup.manifest()).text(),
-                                            backup.manifest().stored().bytes())));
+                    FORMAT, store, at, intactAt, protection, found, missing, watermark, newest);
+        }
+
+        private Contents missing(StoreInventory before, Contents now, List<Gap> gaps)
+                throws IOException {
+            var objects = before.expected();
+            now.objects().forEach(objects::remove);
+            pruned(state).forEach(objects::remove);
+            var expected = new ArrayList<>(before.found().archive());
+            expected.addAll(before.missing().archive());
+            if (watermark.isPresent() && !watermark.equals(before.watermark())) {
+                var end = watermark.get();
+                expected.add(new Revisions(end.lineage(), end.revision(), end.revision()));
+            }
+            var explained = new ArrayList<>(now.archive());
+            for (var gap : gaps.stream().filter(Gap::intended).toList()) {
+                explained.add(new Revisions(gap.lineage().text(), gap.first(), gap.last()));
+            }
+            var lost = new ArrayList<Revisions>();
+            for (var lineage : expected.stream().map(Revisions::lineage).distinct().toList()) {
+                var left = ranges(expected, lineage);
+                left.removeAll(ranges(explained, lineage));
+                for (var each : left.asRanges()) {
+                    lost.add(new Revisions(lineage, each.lowerEndpoint(), each.upperEndpoint() - 1));
+                }
+            }
+            return new Contents(List.copyOf(objects), lost);
         }
     }
 
-    private static <T> List<T> concat(List<T> first, List<T> second) {
-        return Stream.concat(first.stream(), second.stream()).toList();
+    private static RangeSet<Long> ranges(List<Revisions> all, String lineage) {
+        var own = all.stream().filter(each -> each.lineage().equals(lineage));
+        return TreeRangeSet.create(own.map(Revisions::range).toList());
     }
 
-    private static List<Revisions> subtract(List<Revisions> from, List<Revisions> removed) {
-        var lineages = new TreeMap<String, RangeSet<Long>>();
-        from.forEach(each ->
-                lineages.computeIfAbsent(each.lineage(), _ -> TreeRangeSet.create())
-                        .add(Range.closedOpen(each.first(), each.last() + 1)));
-        removed.forEach(each ->
-                lineages.getOrDefault(each.lineage(), TreeRangeSet.create())
-                        .remove(Range.closedOpen(each.first(), each.last() + 1)));
-        return lineages.entrySet().stream()
-                .flatMap(lineage ->
-                        lineage.getValue().asRanges().stream()
-                                .map(left ->
-                                        new Revisions(
-                                                lineage.getKey(),
-                                                left.lowerEndpoint(),
-                                                left.upperEndpoint() - 1)))
-                .toList();
+    private Set<String> expected() {
+        var objects = new TreeSet<>(found.objects());
+        objects.addAll(missing.objects());
+        return objects;
     }
 
     /// Describes what is missing, if anything.
     public Optional<String> loss() {
         var parts = new ArrayList<String>();
-        if (!missing.backups().isEmpty()) {
+        for (var range : missing.archive()) {
             parts.add(
-                    "%s (oldest: %s)"
-                            .formatted(
-                                    Text.count(missing.backups().size(), "backup"),
-                                    missing.backups().getFirst()));
+                    range.first() == range.last()
+                            ? "the segment with revision " + range.last()
+                            : "archived revisions %d to %d".formatted(range.first(), range.last()));
         }
-        missing.archive().stream()
-                .limit(3)
-                .forEach(range ->
-                        parts.add(
-                                "archived revisions %d to %d"
-                                        .formatted(range.first(), range.last())));
-        if (missing.escrow()) {
-            parts.add("the escrow");
+        for (var name : missing.objects()) {
+            parts.add(name.contains("/") ? name : "backup " + name);
         }
-        return parts.stream().reduce((first, second) -> first + ", " + second);
+        var more = parts.size() > EXAMPLES ? " and %d more".formatted(parts.size() - EXAMPLES) : "";
+        return parts.stream().limit(EXAMPLES).reduce((a, b) -> a + ", " + b).map(all -> all + more);
     }
 
     /// Checks with one request whether the newest backup was deleted or replaced since the scan.
     public boolean newestChanged(BackupStore source) throws IOException {
         return newest.isPresent()
                 && source.find(new ObjectKey(newest.get().key()))
-                        .filter(found -> found.bytes() == newest.get().bytes())
+                        .filter(object -> object.bytes() == newest.get().bytes())
                         .isEmpty();
     }
 
@@ -212,7 +184,7 @@ public record StoreInventory(
     public static void pruning(StoredClusterState state, Collection<Manifest> backups)
             throws IOException {
         var ids = new TreeSet<>(pruned(state));
-        ids.retainAll(read(state).map(last -> last.expected().backups()).orElse(List.of()));
+        ids.retainAll(read(state).map(StoreInventory::expected).orElse(Set.of()));
         backups.forEach(backup -> ids.add(backup.id().toString()));
         prunedFile(state).write(new Pruned(FORMAT, List.copyOf(ids)));
     }
@@ -223,25 +195,11 @@ public record StoreInventory(
 
     /// Stops expecting what is missing.
     public void acceptLoss(StoredClusterState state) throws IOException {
-        var left =
-                new Contents(
-                        expected.backups().stream()
-                                .filter(id -> !missing.backups().contains(id))
-                                .toList(),
-                        subtract(expected.archive(), missing.archive()),
-                        expected.escrow() && !missing.escrow());
-        file(state)
-                .write(
-                        new StoreInventory(
-                                FORMAT,
-                                store,
-                                at,
-                                at,
-                                protection,
-                                left,
-                                Contents.NONE,
-                                watermark,
-                                newest));
+        var none = Contents.NONE;
+        var next =
+                new StoreInventory(
+                        FORMAT, store, at, at, protection, found, none, watermark, newest);
+        file(state).write(next);
     }
 
     public void write(StoredClusterState state) throws IOException {
