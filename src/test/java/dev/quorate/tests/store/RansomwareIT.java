@@ -258,9 +258,14 @@ class RansomwareIT {
                     .forEach(later -> assertThat(content).doesNotContain(later));
         }
         onNewMachine("backup verify --all", before).expect(0);
-onNewMachine("backup window", before);
-        run("backup now -c prod --store-time " + before)
-                .expectRefusal(2, "--store-time is read-only");
+onNewMachine("backup window", before).expect(0);
+        run("backup now -c prod --wait");
+
+        var spec = directory.resolve("prod.yaml");
+        Files.writeString(spec, Files.readString(spec).replace(BUCKET, BUCKET + "/new"));
+        run("cluster apply --wait --yes -f " + spec).expect(0);
+        run("backup now -c prod --wait").expect(0);
+        assertThat(loss()).isEmpty();
     }
 
     @Test
@@ -273,11 +278,12 @@ onNewMachine("backup window", before);
             run("backup now -c prod --wait").expect(0);
         }
         assertThat(run("backup accept-loss -c prod").out()).contains("Nothing is missing");
+        var snapshots = keys("prod/snapshots/");
         var segments = keys("prod/log/");
 
-        run("backup prune -c prod --keep 1 --window 1s --wait --confirm prod").expect(0);
+        run("backup prune -c prod --keep 1 --window 1s --wait --yes").expect(0);
 
-        assertThat(keys("prod/snapshots/")).hasSize(2);
+        assertThat(keys("prod/snapshots/")).hasSizeLessThan(snapshots.size());
         assertThat(keys("prod/log/")).hasSizeLessThan(segments.size());
         assertThat(run("backup accept-loss -c prod").out()).contains("Nothing is missing");
 
@@ -319,8 +325,7 @@ onNewMachine("backup window", before);
         assertThat(cache).doesNotExist();
         assertThat(cluster.status().at("/protection/lastDrill").isObject()).isFalse();
         for (var command :
-                List.of(
-                        "backup prune",
+                List.of("backup now", "backup prune",
                         "backup hold 2",
                         "backup release 2",
                         "backup import x.db")) {

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -143,20 +145,32 @@ class VersionedBucketIT {
         }
     }
 
+    /// Shows a limit that the guide describes: `--store-time` relies on the server's times.
     @Test
-    void probe() throws Exception {
+    @Tag("full")
+    void backdatedVersionHidesButDoesNotDestroyTheOriginal() throws Exception {
         server.createLockedBucket("bucket");
-        var guide = java.nio.file.Files.readString(Path.of(System.getProperty("quorate.root"), "docs/guide/ransomware.md"));
-        var c = server.client(server.credentials(guide.split("```json")[1].split("```")[0].replace("etcd-backups","bucket")));
-        put("x", "authentic"); put("y", "authentic");
-        var t = Instant.now().toString();
-        Thread.sleep(3000);
-        c.putObject(r -> r.bucket("bucket").key("etcd/dev/x").overrideConfiguration(o -> o.putHeader("X-Minio-Source-Mtime", t)), RequestBody.fromString("pay"));
-        c.deleteObject(r -> r.bucket("bucket").key("etcd/dev/y").overrideConfiguration(o -> o.putHeader("X-Minio-Source-Mtime", t)));
-        var l = server.admin().listObjectVersions(r -> r.bucket("bucket"));
-        System.out.println("PROBE " + t + " now " + Instant.now());
-        l.versions().forEach(v -> System.out.println("PROBE " + v.key() + " " + v.size() + " " + v.lastModified() + " " + v.versionId()));
-        l.deleteMarkers().forEach(v -> System.out.println("PROBE marker " + v.key() + " " + v.lastModified()));
+        put("object", "authentic");
+        var original =
+                server.admin().listObjectVersions(list -> list.bucket("bucket")).versions().get(0);
+        var forged = original.lastModified().plusMillis(1);
+        var request = PutObjectRequest.builder().bucket("bucket").key(original.key());
+        request.overrideConfiguration(http -> http.putHeader("X-Minio-Source-Mtime", "" + forged));
+        var policy =
+                """
+                {"Version": "2012-10-17", "Statement": [
+                  {"Effect": "Allow", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::*"}]}
+                """;
+
+        try (var attacker = server.client(server.credentials(policy));
+                var past = open(options(), Optional.of(forged.plusMillis(1)))) {
+            attacker.putObject(request.build(), RequestBody.fromString("garbage"));
+
+            assertThat(read(past, "object", 0)).isEqualTo("garbage");
+        }
+        var get = GetObjectRequest.builder().bucket("bucket").key(original.key());
+        var kept = server.admin().getObjectAsBytes(get.versionId(original.versionId()).build());
+        assertThat(kept.asUtf8String()).isEqualTo("authentic");
     }
 
     @Test
