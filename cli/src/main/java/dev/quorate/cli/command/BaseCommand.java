@@ -4,6 +4,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.EscrowService;
+import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -15,6 +16,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -27,6 +29,7 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
 
     private @Nullable Environment environment;
     private @Nullable AppContext app;
+    private boolean unverified;
 
     /// Sets the environment. The command tree calls this before the command runs.
     public final BaseCommand in(Environment environment) {
@@ -72,6 +75,37 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     public final StoreAddress configuredStore(@Nullable String cluster) throws IOException {
         try (var scope = BackupScope.openForReading(app(), cluster, Optional.empty())) {
             return scope.address();
+        }
+    }
+
+    /// Warns if only the store attests to the signing key. The result then says so, and success
+    /// exits with code 3.
+    protected final void markIfUnverified(BackupScope scope) {
+        if (!scope.verified()) {
+            markUnverified(
+                    "no signing key is trusted for cluster %s. %s"
+                            .formatted(scope.name(), scope.claimedSigner()));
+            terminal().next(BackupScope.TRUST_REMEDY);
+        }
+    }
+
+    /// @param cause completes "because", with its final period
+    protected final void markUnverified(String cause) {
+        unverified = true;
+        terminal().note("warning: the result is unverified, because " + cause);
+    }
+
+    /// Returns whether the result rests on a signing key that only the store attests to.
+    public final boolean unverified() {
+        return unverified;
+    }
+
+    /// Returns an object's name, in which `\xNN` stands for a byte.
+    protected final String unescaped(String name) {
+        try {
+            return new String(KeyText.parse(name), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException invalid) {
+            throw usageError(String.valueOf(invalid.getMessage()));
         }
     }
 
