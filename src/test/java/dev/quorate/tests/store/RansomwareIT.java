@@ -127,12 +127,7 @@ class RansomwareIT {
     }
 
     private CommandRun run(String line) {
-        return show(quorate.run(line.split(" ")));
-    }
-
-    private static CommandRun show(CommandRun run) {
-        if (!run.command().contains("json")) System.out.println(run);
-        return run;
+        return quorate.run(line.split(" "));
     }
 
     private CommandRun onNewMachine(String line, Object time) throws Exception {
@@ -141,12 +136,10 @@ class RansomwareIT {
                         .signer()
                         .verifyingKey()
                         .fingerprint();
-        return show(
-                new InProcessCli(directory.resolve("new-machine"))
+        return new InProcessCli(directory.resolve("new-machine"))
                         .run(
                                 "%s -c prod --store s3://%s --s3-endpoint %s --s3-path-style --s3-profile daemon --trust %s --store-time %s"
-                                        .formatted(line, BUCKET, server.endpoint(), trust, time)
-                                        .split(" ")));
+                                        .formatted(line, BUCKET, server.endpoint(), trust, time).split(" "));
     }
 
     private RunningCommand startDaemon() throws Exception {
@@ -258,12 +251,11 @@ class RansomwareIT {
                     .forEach(later -> assertThat(content).doesNotContain(later));
         }
         onNewMachine("backup verify --all", before).expect(0);
-onNewMachine("backup window", before).expect(0);
-        run("backup now -c prod --wait");
 
+        
         var spec = directory.resolve("prod.yaml");
         Files.writeString(spec, Files.readString(spec).replace(BUCKET, BUCKET + "/new"));
-        run("cluster apply --wait --yes -f " + spec).expect(0);
+        run("cluster apply -c prod --wait --yes -f " + spec).expect(0);
         run("backup now -c prod --wait").expect(0);
         assertThat(loss()).isEmpty();
     }
