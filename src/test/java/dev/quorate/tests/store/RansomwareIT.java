@@ -137,9 +137,10 @@ class RansomwareIT {
                         .verifyingKey()
                         .fingerprint();
         return new InProcessCli(directory.resolve("new-machine"))
-                        .run(
-                                "%s -c prod --store s3://%s --s3-endpoint %s --s3-path-style --s3-profile daemon --trust %s --store-time %s"
-                                        .formatted(line, BUCKET, server.endpoint(), trust, time).split(" "));
+                .run(
+                        "%s -c prod --store s3://%s --s3-endpoint %s --s3-path-style --s3-profile daemon --trust %s --store-time %s"
+                                .formatted(line, BUCKET, server.endpoint(), trust, time)
+                                .split(" "));
     }
 
     private RunningCommand startDaemon() throws Exception {
@@ -235,7 +236,9 @@ class RansomwareIT {
         deleteAndOverwriteEverything();
         startDaemon();
 
-        assertThat(awaitLoss()).contains("critical", "backup 2").containsPattern("revision.* " + values.lastKey());
+        assertThat(awaitLoss())
+                .contains("critical", "backup 2")
+                .containsPattern("revision.* " + values.lastKey());
         var status = run("cluster status -c prod --deadline 10s").expect(4);
         run(first("quorate (backup window .*?)  #", status.out() + status.err())).expect(0);
         for (var revision : values.keySet()) {
@@ -252,7 +255,6 @@ class RansomwareIT {
         }
         onNewMachine("backup verify --all", before).expect(0);
 
-        
         var spec = directory.resolve("prod.yaml");
         Files.writeString(spec, Files.readString(spec).replace(BUCKET, BUCKET + "/new"));
         run("cluster apply -c prod --wait --yes -f " + spec).expect(0);
@@ -317,7 +319,9 @@ class RansomwareIT {
         assertThat(cache).doesNotExist();
         assertThat(cluster.status().at("/protection/lastDrill").isObject()).isFalse();
         for (var command :
-                List.of("backup now", "backup prune",
+                List.of(
+                        "backup now",
+                        "backup prune",
                         "backup hold 2",
                         "backup release 2",
                         "backup import x.db")) {
