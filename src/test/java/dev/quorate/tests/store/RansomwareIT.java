@@ -257,7 +257,7 @@ class RansomwareIT {
 
         var spec = directory.resolve("prod.yaml");
         Files.writeString(spec, Files.readString(spec).replace(BUCKET, BUCKET + "/new"));
-        run("cluster apply -c prod --wait --yes -f " + spec).expect(0);
+        run("cluster apply -c prod --wait --confirm prod -f " + spec).expect(0);
         run("backup now -c prod --wait").expect(0);
         assertThat(loss()).isEmpty();
     }

@@ -1,6 +1,6 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.jobs.InventoryService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
@@ -33,13 +33,14 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     public Integer call() throws IOException {
         var terminal = terminal();
         try (var cluster = app().open(option.required())) {
-            var inventory = Jobs.scanNow(app().stateDirectory(), cluster, app().clock());
+            var service = new InventoryService(app(), cluster);
+            var inventory = service.scan();
             var loss = inventory.loss();
             loss.ifPresent(text -> terminal.note("Missing from the backup store: " + text));
             var accept = loss.isPresent() && !confirm.dryRun;
             if (accept) {
                 terminal.confirm(confirm, "Stop reporting this loss");
-                inventory.acceptLoss(cluster.state());
+                service.acceptLoss(inventory);
             }
             var text =
                     accept
