@@ -1,8 +1,5 @@
 package dev.quorate.manager.etcd.grpc;
 
-import com.google.common.escape.Escaper;
-import com.google.common.net.PercentEscaper;
-
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.etcd.EndpointProbe;
@@ -14,12 +11,17 @@ import dev.quorate.manager.etcd.proto.MemberListResponse;
 import dev.quorate.manager.etcd.proto.StatusResponse;
 import dev.quorate.manager.spec.value.MemberId;
 
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// Converts etcd's protobuf responses to records.
 final class ResponseMapper {
-    private static final Escaper URL_ESCAPER = new PercentEscaper("-._:/[]%@", false);
+    private static final Pattern UNSAFE_IN_URL = Pattern.compile("[^\\w.:/\\[\\]%@-]");
+
+    private static final HexFormat PERCENT = HexFormat.of().withPrefix("%").withUpperCase();
 
     private ResponseMapper() {}
 
@@ -74,7 +76,14 @@ final class ResponseMapper {
 
     /// etcd accepts URLs with characters that a shell interprets, and URLs are printed in commands.
     private static List<String> encoded(List<String> urls) {
-        return urls.stream().map(URL_ESCAPER::escape).toList();
+        return urls.stream()
+                .map(url ->
+                        UNSAFE_IN_URL
+                                .matcher(url)
+                                .replaceAll(found ->
+                                        PERCENT.formatHex(
+                                                found.group().getBytes(StandardCharsets.UTF_8))))
+                .toList();
     }
 
     static MemberHash hash(HashKVResponse response, long revision) {
