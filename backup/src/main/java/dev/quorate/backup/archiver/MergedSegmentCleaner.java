@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
 
 /// Deletes segments whose changes are also in a merged segment. A reader may still be using an
 /// older listing, so a segment is deleted only if it was already redundant in the previous pass.
-final class MergedSegmentCleaner {
+public final class MergedSegmentCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(MergedSegmentCleaner.class);
-    private static final Duration EVERY = Duration.ofMinutes(30);
+    public static final Duration EVERY = Duration.ofMinutes(30);
 
     private final ChangeLog log;
     private final Gate gate;
@@ -29,7 +29,7 @@ final class MergedSegmentCleaner {
     private Set<Entry> before = Set.of();
 
     /// @param directory the scratch directory for downloaded segments
-    MergedSegmentCleaner(ChangeLog log, Gate gate, Path directory) {
+    public MergedSegmentCleaner(ChangeLog log, Gate gate, Path directory) {
         this.log = log;
         this.gate = gate;
         this.directory = directory;
@@ -51,16 +51,22 @@ final class MergedSegmentCleaner {
     }
 
     void cleanUp() throws IOException, InterruptedException {
+        before = cleanUp(before);
+    }
+
+    /// @param earlier the result of the previous pass
+    /// @return the segments that are redundant now
+    public Set<Entry> cleanUp(Set<Entry> earlier) throws IOException, InterruptedException {
         var now = log.catalog().replaced();
         for (var merged : now.entrySet()) {
-            if (before.containsAll(merged.getValue()) && intact(merged.getKey())) {
+            if (earlier.containsAll(merged.getValue()) && intact(merged.getKey())) {
                 for (var part : merged.getValue()) {
                     gate.passExclusive();
                     log.delete(part);
                 }
             }
         }
-        before = now.values().stream().flatMap(List::stream).collect(Collectors.toSet());
+        return now.values().stream().flatMap(List::stream).collect(Collectors.toSet());
     }
 
     /// Verifies the merged segment, because its parts are the only other copy.

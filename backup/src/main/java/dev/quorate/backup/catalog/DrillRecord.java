@@ -101,7 +101,7 @@ public record DrillRecord(
         return fields;
     }
 
-    static DrillRecord read(JsonFields fields) throws DocumentException {
+    public static DrillRecord read(JsonFields fields) throws DocumentException {
         ManifestFormat.checkFormat(fields, FORMAT);
         var phases = fields.object("milliseconds");
         return new DrillRecord(

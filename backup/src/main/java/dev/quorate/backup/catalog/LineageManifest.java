@@ -40,7 +40,7 @@ public record LineageManifest(
         return fields;
     }
 
-    static LineageManifest read(JsonFields fields) throws DocumentException {
+    public static LineageManifest read(JsonFields fields) throws DocumentException {
         ManifestFormat.checkFormat(fields, FORMAT);
         var parent = fields.optionalObject("parent");
         return new LineageManifest(

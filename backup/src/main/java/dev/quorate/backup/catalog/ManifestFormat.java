@@ -64,7 +64,7 @@ public final class ManifestFormat {
         return fields;
     }
 
-    static Manifest read(JsonFields fields) throws DocumentException {
+    public static Manifest read(JsonFields fields) throws DocumentException {
         checkFormat(fields, Manifest.FORMAT);
         if (!fields.string("compression").equals(COMPRESSION)) {
             throw new DocumentException(

@@ -14,7 +14,7 @@ import java.util.Optional;
 ///
 /// @param cluster the cluster name, which is its folder in the store
 public record RepositoryLayout(String cluster) {
-    static final String MANIFEST = "manifest.json";
+    public static final String MANIFEST = "manifest.json";
     static final String DATA = "data.zst";
     static final String ENCRYPTED_DATA = "data.zst.age";
     public static final String HOLD = "hold.json";
@@ -45,8 +45,13 @@ public record RepositoryLayout(String cluster) {
         return key("lineages/%s.json".formatted(lineage));
     }
 
-    String lineages() {
+    public String lineages() {
         return cluster + "/lineages/";
+    }
+
+    /// Returns the key of the record of the backups that retention has deleted from a lineage.
+    public ObjectKey pruned(LineageId lineage) {
+        return key("pruned/%s.json".formatted(lineage));
     }
 
     public String snapshots() {
@@ -88,7 +93,7 @@ public record RepositoryLayout(String cluster) {
     }
 
     /// Returns the key of a drill record, which is stored alongside the verification records.
-    ObjectKey drill(DrillRecord drill) {
+    public ObjectKey drill(DrillRecord drill) {
         return key(
                 "verifications/%s/drills/%s.json"
                         .formatted(drill.lineage(), BackupId.stamp(drill.at())));
@@ -96,7 +101,7 @@ public record RepositoryLayout(String cluster) {
 
     /// Returns the sortable time part of a key under [#verifications], or empty if the key is not a
     /// drill record.
-    Optional<String> drillTime(ObjectKey key) {
+    public Optional<String> drillTime(ObjectKey key) {
         var parts = key.text().substring(verifications().length()).split("/", -1);
         return parts.length == 3 && LineageId.valid(parts[0]) && parts[1].equals("drills")
                 ? Optional.of(parts[2])

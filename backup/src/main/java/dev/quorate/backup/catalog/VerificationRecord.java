@@ -43,7 +43,7 @@ public record VerificationRecord(
     }
 
     /// Returns whether this record reports a HashKV mismatch with cluster members.
-    boolean reportsMismatch() {
+    public boolean reportsMismatch() {
         return level == VerificationLevel.CORRUPT && evidence.isPresent();
     }
 
@@ -61,7 +61,7 @@ public record VerificationRecord(
         return fields;
     }
 
-    static VerificationRecord read(JsonFields fields) throws DocumentException {
+    public static VerificationRecord read(JsonFields fields) throws DocumentException {
         ManifestFormat.checkFormat(fields, FORMAT);
         var stored = fields.object("stored");
         long bytes = stored.number("bytes", 0);

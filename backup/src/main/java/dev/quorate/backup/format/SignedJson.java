@@ -35,6 +35,11 @@ public record SignedJson(JsonFields fields, SignatureStatus signatureStatus) {
                 signature == null ? new SignatureStatus.Unsigned() : check(fields, signature));
     }
 
+    /// Returns a stored document in the form in which it was written.
+    public static byte[] canonical(byte[] bytes) throws DocumentException {
+        return CanonicalJson.bytes(CanonicalJson.read(bytes));
+    }
+
     private static SignatureStatus check(JsonFields fields, Object signature) {
         if (!(signature instanceof String text)) {
             return new SignatureStatus.Invalid("signature is not a string");

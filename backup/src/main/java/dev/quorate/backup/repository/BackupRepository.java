@@ -3,6 +3,8 @@ package dev.quorate.backup.repository;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.quorate.backup.catalog.PrunedBackups;
+import java.util.Collection;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -411,6 +413,12 @@ public final class BackupRepository {
     /// Checks whether both the manifest and the data exist.
     boolean complete(Manifest manifest) throws IOException {
         return published(manifest) && store.find(layout.data(manifest)).isPresent();
+    }
+
+    /// Records backups that retention is about to delete; see [PrunedBackups#record].
+    public void recordPruned(List<Manifest> expired, Collection<Backup> all, SigningKey key)
+            throws IOException, InterruptedException {
+        PrunedBackups.record(store, layout, expired, all, key);
     }
 
     /// Deletes a backup. The manifest is deleted first, so that a crash cannot leave a listed

@@ -173,13 +173,13 @@ public final class Escrow {
             LastUpload.file(state).write(new LastUpload(1, sequence, "", ""));
         }
         store.put(layout.escrow(), ObjectSource.of(bytes.toByteArray()), PutCondition.ALWAYS);
-        var position =
-                Map.of("format", 1, "sequence", sequence, "createdAt", "" + record.createdAt());
+        var encrypted = sha256(bytes.toByteArray());
+        var position = Map.of("format", 1, "sequence", sequence, "createdAt", "" + record.createdAt(), "writtenAt", "" + now, "sha256", encrypted, "bytes", bytes.size());
         store.put(
                 layout.escrowSequence(),
                 ObjectSource.of(SignedJson.write(position, key)),
                 PutCondition.ALWAYS);
-        var encrypted = sha256(bytes.toByteArray());
+        
         if (!storedDigest().equals(Optional.of(encrypted))) {
             return Optional.of("escrow.age failed the read-back check after upload");
         }

@@ -194,6 +194,10 @@ public final class Pruner {
         // longer reported.
         removal.requireRetained();
         recordGaps(plan, before);
+        if (!plan.expired().isEmpty()) {
+            before.pass();
+            backups.recordPruned(plan.expired(), plan.own().values(), key);
+        }
         var removed = removal.remove(plan.expired());
         var segments = removal.remove(log, plan.log().removed());
         long orphanBytes = 0;

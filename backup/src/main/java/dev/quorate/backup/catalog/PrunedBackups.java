@@ -1,0 +1,107 @@
+package dev.quorate.backup.catalog;
+
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.SmallObject;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The backups of a lineage that retention has deleted from one store, so that they are not copied
+/// there again. The record does not grow with the age of the repository.
+///
+/// @param takenAt the time of the newest deleted backup
+/// @param revision the highest revision of a deleted backup
+/// @param kept the backups within both limits that retention has not deleted
+public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) {
+    private static final PrunedBackups NONE = new PrunedBackups(Instant.EPOCH, 0, Set.of());
+
+    public boolean contains(BackupId id) {
+        return covers(id) && !kept.contains(id);
+    }
+
+    private boolean covers(BackupId id) {
+        return id.revision() <= revision && !id.takenAt().isAfter(takenAt);
+    }
+
+    /// Treats an invalid or untrusted record as missing.
+    public static PrunedBackups read(
+            BackupStore store, RepositoryLayout layout, LineageId lineage, VerifyingKey trusted)
+            throws IOException {
+        try {
+            var json = SignedJson.read(SmallObject.read(store, layout.pruned(lineage)));
+            var fields = json.fields();
+            return json.signatureStatus().isSignedBy(trusted)
+                            && fields.string("lineage").equals(lineage.text())
+                    ? new PrunedBackups(
+                            fields.time("takenAt"),
+                            fields.number("revision", 0),
+                            fields.strings("kept").stream()
+                                    .flatMap(id -> BackupId.parse(id).stream())
+                                    .collect(Collectors.toSet()))
+                    : NONE;
+        } catch (NoSuchFileException | DocumentException none) {
+            return NONE;
+        }
+    }
+
+    /// Adds backups that are about to be deleted to the records of their lineages.
+    ///
+    /// @param all the cluster's backups in the store
+    public static void record(
+            BackupStore store,
+            RepositoryLayout layout,
+            List<Manifest> expired,
+            Collection<Backup> all,
+            SigningKey key)
+            throws IOException, InterruptedException {
+        for (var lineage : expired.stream().map(Manifest::lineage).distinct().toList()) {
+            var gone =
+                    expired.stream()
+                            .filter(manifest -> manifest.lineage().equals(lineage))
+                            .map(Manifest::id)
+                            .collect(Collectors.toSet());
+            var pruned = read(store, layout, lineage, key.verifyingKey());
+            for (var id : gone) {
+                pruned =
+                        new PrunedBackups(
+                                pruned.takenAt.isAfter(id.takenAt()) ? pruned.takenAt : id.takenAt(),
+                                Math.max(pruned.revision, id.revision()),
+                                pruned.kept);
+            }
+            var stored = all.stream().filter(at -> at.lineage().equals(lineage)).map(Backup::id);
+            var kept =
+                    Stream.concat(pruned.kept.stream(), stored)
+                            .filter(pruned::covers)
+                            .filter(id -> !gone.contains(id))
+                            .map(BackupId::toString)
+                            .distinct()
+                            .sorted()
+                            .toList();
+            var fields =
+                    Map.of(
+                            "format", 1,
+                            "lineage", lineage.text(),
+                            "takenAt", pruned.takenAt.toString(),
+                            "revision", pruned.revision,
+                            "kept", kept);
+            store.put(
+                    layout.pruned(lineage),
+                    ObjectSource.of(SignedJson.write(fields, key)),
+                    PutCondition.ALWAYS);
+        }
+    }
+}

@@ -1,0 +1,232 @@
+package dev.quorate.backup.copy;
+
+import com.google.common.io.ByteStreams;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.RepositoryLayout.SegmentLocation;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.StoredInput;
+import dev.quorate.backup.log.segment.Segment;
+import dev.quorate.backup.log.segment.SegmentException;
+import dev.quorate.backup.log.segment.SegmentFile;
+import dev.quorate.backup.log.segment.SegmentFooter;
+import dev.quorate.backup.log.segment.SegmentFormat;
+import dev.quorate.backup.log.segment.SegmentName;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.StoredObject;
+import dev.quorate.io.ContentDigest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Copies the segments and gap records of a repository. Segments are compared by name, so a run
+/// reads few footers however long the archive is.
+final class ArchiveCopy {
+    private final CopyPass pass;
+    private final RepositoryLayout layout;
+    private final RepositoryCopy.Context context;
+
+    /// The last revision that retention has removed from each store.
+    private final Map<LineageId, Long> sourcePruned = new HashMap<>();
+
+    private final Map<LineageId, Long> targetPruned = new HashMap<>();
+
+    /// The target's segments at the start. A merged segment from this run covers nothing, because
+    /// the target can delete its parts only if it has all of them.
+    private final Map<LineageId, List<SegmentName>> earlier = new HashMap<>();
+
+    private final Map<ObjectKey, Boolean> authentic = new HashMap<>();
+    private @Nullable Segment previous;
+    private boolean unexplainedStart;
+
+    ArchiveCopy(CopyPass pass, RepositoryCopy.Context context) {
+        this.pass = pass;
+        this.layout = pass.layout;
+        this.context = context;
+    }
+
+    void run() throws IOException, InterruptedException {
+        for (var key : pass.keys(layout.gaps())) {
+            var fields = pass.inTarget(new ObjectKey(key)).map(CopyPass.Document::fields);
+            if (fields.isPresent() && fields.get().optionalString("reason").equals(Optional.of(Gap.RETENTION))) {
+                var gap = Gap.read(fields.get());
+                targetPruned.merge(gap.lineage(), gap.last(), Math::max);
+            }
+        }
+        for (var key : pass.keys(layout.log())) {
+            RepositoryLayout.parseSegmentKey(new ObjectKey(key), layout.log())
+                    .ifPresent(at -> earlier.computeIfAbsent(at.lineage(), _ -> new ArrayList<>()).add(at.name()));
+        }
+        pass.each(layout.gaps(), object -> gap(object.key()));
+        pass.each(
+                layout.log(),
+                object -> {
+                    var place = wanted(object);
+                    if (place.isPresent() && !covered(place.get())) {
+                        segment(object, place.get());
+                    }
+                });
+    }
+
+    /// Returns whether the target's archive extends to a revision, or retention has removed it.
+    boolean reaches(LineageId lineage, long revision) {
+        return Math.max(end(lineage, Long.MAX_VALUE), sourcePruned.getOrDefault(lineage, 0L)) >= revision;
+    }
+
+    boolean unexplainedStart() {
+        return unexplainedStart;
+    }
+
+    /// Returns the last revision that the target has or had in segments that start before `first`.
+    private long end(LineageId lineage, long first) {
+        var folder = layout.log(lineage);
+        return pass.keys(folder).stream()
+                .flatMap(key -> SegmentName.parse(key.substring(folder.length())).stream())
+                .filter(name -> name.first() < first)
+                .mapToLong(SegmentName::last)
+                .reduce(targetPruned.getOrDefault(lineage, 0L), Math::max);
+    }
+
+    private void gap(ObjectKey key) throws IOException, InterruptedException {
+        var document = pass.read(key);
+        var gap = Gap.read(document.fields());
+        CopyPass.requireName(layout.gap(gap).equals(key));
+        if (gap.reason().equals(Gap.RETENTION)) {
+            sourcePruned.merge(gap.lineage(), gap.last(), Math::max);
+        } else if (!pass.has(key) && gap.last() > targetPruned.getOrDefault(gap.lineage(), 0L)) {
+            pass.write(key, document);
+        }
+    }
+
+    /// Returns the location of a segment that the target neither has nor has pruned.
+    private Optional<SegmentLocation> wanted(StoredObject object) {
+        return RepositoryLayout.parseSegmentKey(object.key(), layout.log())
+                .filter(at -> !pass.has(object.key()))
+                .filter(at -> at.name().last() > targetPruned.getOrDefault(at.lineage(), 0L));
+    }
+
+    /// Returns whether one segment in the target has all of these revisions, as after a merge.
+    private boolean covered(SegmentLocation place) throws IOException {
+        for (var name : earlier.getOrDefault(place.lineage(), List.of())) {
+            if (name.first() <= place.name().first() && name.last() >= place.name().last()) {
+                var key = layout.segment(place.lineage(), name);
+                if (!authentic.containsKey(key)) {
+                    authentic.put(key, inTarget(new SegmentLocation(place.lineage(), name)).isPresent());
+                }
+                if (authentic.getOrDefault(key, false)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private void segment(StoredObject object, SegmentLocation place)
+            throws IOException, InterruptedException {
+        var segment = footer(pass.source, object, place);
+        if (!continuesTarget(segment)) {
+            copyPredecessor(segment);
+            explainStart(segment);
+        }
+        var file = context.scratch().newFile();
+        try {
+            try (var in = StoredInput.open(pass.source, object.key(), 0)) {
+                Files.copy(ByteStreams.limit(in, segment.objectBytes() + 1), file);
+            }
+            var _ = SegmentFile.open(file, place.lineage(), place.name(), pass.trusted);
+            ContentDigest digest;
+            try (var in = Files.newInputStream(file)) {
+                digest = ContentDigest.of(in);
+            }
+            CopyPass.requireName(digest.sha256().startsWith(place.name().hash8()));
+            context.listener().started("copying " + place.name(), digest.bytes());
+            try (var in = Files.newInputStream(file)) {
+                pass.write(object.key(), digest, in);
+            }
+        } finally {
+            Files.deleteIfExists(file);
+        }
+        previous = segment;
+        pass.segments++;
+    }
+
+    private boolean continuesTarget(Segment segment) throws IOException {
+        if (previous != null && previous.after().equals(segment.before())) {
+            return true;
+        }
+        var folder = layout.log(segment.lineage());
+        var ending = "-%020d-".formatted(segment.first() - 1);
+        for (var key : pass.keys(folder)) {
+            var place =
+                    key.contains(ending)
+                            ? RepositoryLayout.parseSegmentKey(new ObjectKey(key), layout.log())
+                            : Optional.<SegmentLocation>empty();
+            if (place.isPresent()
+                    && inTarget(place.get()).filter(at -> at.after().equals(segment.before())).isPresent()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Two archivers split the same revisions differently. A segment that another covers is then
+    /// still needed, because only it leads to the next.
+    private void copyPredecessor(Segment next) throws IOException, InterruptedException {
+        try (var listed = pass.source.list(layout.log(next.lineage()))) {
+            for (var object : (Iterable<StoredObject>) listed::iterator) {
+                var place = wanted(object).filter(at -> at.name().last() == next.first() - 1);
+                if (place.isPresent() && covered(place.get())) {
+                    pass.attempt(object, _ -> segment(object, place.get()));
+                }
+            }
+        }
+    }
+
+    /// Records the revisions that the source had pruned before they could be copied. Verification
+    /// of the target would otherwise report them as lost.
+    private void explainStart(Segment segment) throws IOException, InterruptedException {
+        long pruned = sourcePruned.getOrDefault(segment.lineage(), 0L);
+        long first = end(segment.lineage(), segment.first()) + 1;
+        if (pruned < first || pruned < segment.first() - 1 || (first > 1 && first >= segment.first())) {
+            return;
+        }
+        if (context.signer().isEmpty()) {
+            unexplainedStart = true;
+            return;
+        }
+        var gap = new Gap(segment.lineage(), first, pruned, Gap.PREVIOUS_STORE, context.clock().instant());
+        if (!pass.has(layout.gap(gap))) {
+            var bytes = SignedJson.write(gap.fields(), context.signer().get());
+            pass.write(layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes).fields(), bytes));
+        }
+    }
+
+    private Optional<Segment> inTarget(SegmentLocation place) throws IOException {
+        var found = pass.target.find(layout.segment(place.lineage(), place.name()));
+        try {
+            return found.isEmpty() ? Optional.empty() : Optional.of(footer(pass.target, found.get(), place));
+        } catch (SegmentException invalid) {
+            return Optional.empty();
+        }
+    }
+
+    /// Reads the signed footer, whose size then limits the download.
+    private Segment footer(BackupStore store, StoredObject object, SegmentLocation place)
+            throws IOException {
+        long from = Math.max(0, object.bytes() - SegmentFormat.FOOTER_BYTES_MAX);
+        try (var in = StoredInput.open(store, object.key(), from)) {
+            var segment = SegmentFooter.decode(in.readNBytes(SegmentFormat.FOOTER_BYTES_MAX));
+            SegmentFile.requireSigner(segment, pass.trusted);
+            SegmentFile.requireName(segment, object.bytes(), place.lineage(), place.name());
+            return segment;
+        }
+    }
+}

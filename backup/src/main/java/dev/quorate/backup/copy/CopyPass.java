@@ -1,0 +1,228 @@
+package dev.quorate.backup.copy;
+
+import com.google.common.io.ByteStreams;
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.format.DigestingInput;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.JsonFields;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.SmallObject;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.log.segment.SegmentException;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.StoredObject;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.ContentDigest;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Reads, writes and counts the objects of one run of [RepositoryCopy]. The source's listings are
+/// streamed, so that objects that an attacker adds there take no memory.
+final class CopyPass {
+    /// Several years of archive, and less than a quarter of the heap.
+    private static final int TARGET_OBJECTS_MAX = 300_000;
+
+    private static final int EXAMPLES_MAX = 3;
+    private static final int EXAMPLE_LENGTH_MAX = 400;
+    private static final int REMEMBERED_MAX = 1_000;
+
+    final BackupStore source;
+    final BackupStore target;
+    final RepositoryLayout layout;
+    final VerifyingKey trusted;
+    private final RepositoryCopy.Context context;
+    private final NavigableSet<String> present = new TreeSet<>();
+    private final List<String> examples = new ArrayList<>();
+    private long rejected;
+    private long bytes;
+    int backups;
+    int segments;
+    int objects;
+
+    @FunctionalInterface
+    interface Step {
+        void run(StoredObject object) throws IOException, InterruptedException;
+    }
+
+    /// A document with a trusted signature.
+    ///
+    /// @param bytes its canonical form, which has no room for padding
+    record Document(JsonFields fields, byte[] bytes) {}
+
+    CopyPass(RepositoryCopy copy, RepositoryCopy.Context context) {
+        this.source = copy.source();
+        this.target = copy.target();
+        this.layout = new RepositoryLayout(copy.cluster());
+        this.trusted = copy.trusted();
+        this.context = context;
+        }
+
+    void listTarget() throws IOException {
+        try (var listed = target.list(layout.cluster() + "/")) {
+            listed.limit(TARGET_OBJECTS_MAX + 1L).forEach(at -> present.add(at.key().text()));
+        }
+        if (present.size() > TARGET_OBJECTS_MAX) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.COPY_TARGET_UNUSABLE,
+                    "the target has more than %d objects of cluster %s"
+                            .formatted(TARGET_OBJECTS_MAX, layout.cluster()),
+                    "Nothing was copied.",
+                    "check who can write to the target, or shorten backup.retention.window");
+        }
+    }
+
+    /// Returns whether the target has an object.
+    boolean has(ObjectKey key) {
+        return present.contains(key.text());
+    }
+
+    /// Returns the target's keys that start with a prefix.
+    SortedSet<String> keys(String prefix) {
+        return present.subSet(prefix, prefix + Character.MAX_VALUE);
+    }
+
+    /// Runs a step for each object in a folder of the source.
+    void each(String folder, Step step) throws IOException, InterruptedException {
+        try (var listed = source.list(folder)) {
+            for (var object : (Iterable<StoredObject>) listed::iterator) {
+                attempt(object, step);
+            }
+        }
+    }
+
+    /// Runs a step for one object, if the source has it.
+    void one(ObjectKey key, Step step) throws IOException, InterruptedException {
+        var found = source.find(key);
+        if (found.isPresent()) {
+            attempt(found.get(), step);
+        }
+    }
+
+    /// Counts an object that fails verification, and continues with the next.
+    void attempt(StoredObject object, Step step) throws IOException, InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        var known = context.rejected().get(object);
+        if (known != null) {
+            reject(known);
+            return;
+        }
+        try {
+            step.run(object);
+        } catch (NoSuchFileException _) {
+            // It was pruned or merged after it was listed.
+        } catch (DocumentException | SegmentException | UnreadableException invalid) {
+            var text = Text.printable(object.key() + ": " + invalid.getMessage());
+            var problem = text.substring(0, Math.min(text.length(), EXAMPLE_LENGTH_MAX));
+            reject(problem);
+            if (!(invalid instanceof UnreadableException)
+                    && context.rejected().size() < REMEMBERED_MAX) {
+                context.rejected().put(object, problem);
+            }
+        }
+    }
+
+    private void reject(String problem) {
+        rejected++;
+        if (examples.size() < EXAMPLES_MAX && !examples.contains(problem)) {
+            examples.add(problem);
+        }
+    }
+
+    /// Reads a document of the source.
+    Document read(ObjectKey key) throws IOException {
+        return read(source, key);
+    }
+
+    private Document read(BackupStore store, ObjectKey key) throws IOException {
+        var content = SmallObject.read(store, key);
+        var json = SignedJson.read(content);
+        var problem = json.signatureStatus().problem("the document", trusted);
+        if (problem.isPresent()) {
+            throw new DocumentException(problem.get());
+        }
+        return new Document(json.fields(), SignedJson.canonical(content));
+    }
+
+    /// Reads a document of the target. Returns empty if it is missing, invalid or untrusted.
+    Optional<Document> inTarget(ObjectKey key) throws IOException {
+        try {
+            return has(key) ? Optional.of(read(target, key)) : Optional.empty();
+        } catch (NoSuchFileException | DocumentException none) {
+            return Optional.empty();
+        }
+    }
+
+    /// Checks that an object has the name that its signed content determines. Otherwise one
+    /// authentic object could be copied under any number of names.
+    static void requireName(boolean matches) throws DocumentException {
+        if (!matches) {
+            throw new DocumentException("stored under the wrong name");
+        }
+    }
+
+    void write(ObjectKey key, Document document) throws IOException, InterruptedException {
+        var digest = ContentDigest.of(new ByteArrayInputStream(document.bytes()));
+        write(key, digest, new ByteArrayInputStream(document.bytes()));
+    }
+
+    /// Stores content only if it has the expected digest, and reads it back.
+    void write(ObjectKey key, ContentDigest expected, InputStream content)
+            throws IOException, InterruptedException {
+        context.before().pass();
+        var in = new DigestingInput(ByteStreams.limit(content, expected.bytes() + 1), context.listener());
+        target.put(
+                key,
+                out -> {
+                    ByteStreams.copy(in, out);
+                    if (!in.drain().equals(expected)) {
+                        throw new DocumentException("the data does not match the signed checksum");
+                    }
+                },
+                PutCondition.ALWAYS);
+        if (!matches(target, key, expected)) {
+            // Otherwise the next run would take the object for a complete copy.
+            target.delete(key);
+            throw new OperatorException(
+                    Failure.MISMATCH,
+                    ErrorCode.UPLOAD_MISMATCH,
+                    "the target did not return the bytes written to " + key,
+                    "The source is unchanged, and the objects copied so far are kept.",
+                    "check the target, then run the same command again");
+        }
+        present.add(key.text());
+        objects++;
+        bytes += expected.bytes();
+    }
+
+    static boolean matches(BackupStore store, ObjectKey key, ContentDigest expected)
+            throws IOException {
+        try (var in = ByteStreams.limit(store.open(key, 0), expected.bytes() + 1)) {
+            return new DigestingInput(in, TransferListener.none()).drain().equals(expected);
+        } catch (NoSuchFileException missing) {
+            return false;
+        }
+    }
+
+    RepositoryCopy.Result result(Optional<String> missing, boolean unexplainedStart) {
+        return new RepositoryCopy.Result(
+                backups, segments, objects, bytes, rejected, examples, missing, unexplainedStart);
+    }
+}

@@ -1,0 +1,281 @@
+package dev.quorate.backup.copy;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.ClusterManifest;
+import dev.quorate.backup.catalog.DrillRecord;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.ManifestFormat;
+import dev.quorate.backup.catalog.PrunedBackups;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.RepositoryLayout.BackupObject;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.copy.CopyPass.Document;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.JsonFields;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.StoredInput;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotUploader;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.StoredObject;
+import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.ContentDigest;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Copies the objects of a repository that another store lacks. It keeps no state, so an
+/// interrupted copy resumes when it is run again.
+///
+/// The source is not trusted. An object is copied only if a trusted signature covers its content
+/// and its name. Nothing is decrypted, and no deletion is copied.
+public record RepositoryCopy(
+        BackupStore source, BackupStore target, String cluster, VerifyingKey trusted) {
+    /// @param signer signs the target's own gap records; empty on a machine without the state
+    /// @param expected what the source is known to have received before this run
+    /// @param rejected the problems of objects that failed verification in earlier runs, which are
+    ///   not downloaded again; this run adds to it
+    /// @param before checked before each write
+    public record Context(
+            Optional<SigningKey> signer,
+            HighWatermark expected,
+            Map<StoredObject, String> rejected,
+            ScratchDirectory scratch,
+            SnapshotUploader.Gate before,
+            TransferListener listener,
+            InstantSource clock) {}
+
+    /// What one run has copied.
+    ///
+    /// @param rejected the number of objects that failed verification
+    /// @param examples the first of them, each with its problem
+    /// @param missing expected data that the target still lacks
+    /// @param unexplainedStart whether the target has no record of why its archive starts late
+    public record Result(
+            int backups,
+            int segments,
+            int objects,
+            long bytes,
+            long rejected,
+            List<String> examples,
+            Optional<String> missing,
+            boolean unexplainedStart) {}
+
+    /// @throws OperatorException [Failure#REFUSED] if the target belongs to another cluster
+    public Result run(Context context) throws IOException, InterruptedException {
+        var pass = new CopyPass(this, context);
+        var layout = pass.layout;
+        requireOwner();
+        pass.listTarget();
+        for (var replaced : trusted.predecessors()) {
+            pass.one(layout.succession(replaced), object -> succession(pass, object, replaced));
+        }
+        pass.one(layout.clusterManifest(), _ -> clusterManifest(pass));
+        pass.one(layout.escrowSequence(), _ -> escrow(pass));
+        pass.each(layout.lineages(), object -> lineage(pass, object.key()));
+        var pruned = new HashMap<LineageId, PrunedBackups>();
+        pass.each(layout.snapshots(), object -> snapshot(pass, object.key(), pruned, context));
+        var archive = new ArchiveCopy(pass, context);
+        archive.run();
+        pass.each(layout.verifications(), object -> record(pass, object.key()));
+
+        var backup =
+                context.expected()
+                        .backup()
+                        .filter(id ->
+                                pass.keys(layout.snapshots()).stream()
+                                        .noneMatch(key ->
+                                                key.endsWith(
+                                                        id.folder() + "/" + RepositoryLayout.MANIFEST)))
+                        .map(id -> "backup " + id);
+        var revision =
+                context.expected()
+                        .archived()
+                        .filter(mark -> !archive.reaches(mark.lineage(), mark.revision()))
+                        .map(mark -> "revision " + mark.revision());
+        return pass.result(backup.or(() -> revision), archive.unexplainedStart());
+    }
+
+    private void requireOwner() throws IOException {
+        try {
+            // No cluster has the empty UID, so only a trusted signature shows ownership.
+            BackupRepository.open(target, cluster).requireOwner("", trusted);
+        } catch (OperatorException failed) {
+            throw failed.code() != ErrorCode.STORE_OF_ANOTHER_CLUSTER
+                    ? failed
+                    : new OperatorException(
+                            Failure.REFUSED,
+                            failed.code(),
+                            "folder %s in the target belongs to another cluster".formatted(cluster),
+                            "Nothing was copied.",
+                            "choose another directory or prefix for the copy",
+                            failed);
+        }
+    }
+
+    /// A record that replaces the trusted key itself is never copied, because a forged one would
+    /// stop all writes to the target.
+    private static void succession(CopyPass pass, StoredObject object, VerifyingKey replaced)
+            throws IOException, InterruptedException {
+        if (!pass.has(object.key())) {
+            var document = pass.read(object.key());
+            CopyPass.requireName(
+                    document.fields().strings("predecessors").contains(replaced.toBase64()));
+            pass.write(object.key(), document);
+        }
+    }
+
+    /// An older version has a valid signature too, so only a newer one is copied.
+    private void clusterManifest(CopyPass pass) throws IOException, InterruptedException {
+        var key = pass.layout.clusterManifest();
+        var document = pass.read(key);
+        var manifest = ClusterManifest.read(document.bytes()).manifest();
+        CopyPass.requireName(manifest.cluster().equals(cluster));
+        var stored = pass.inTarget(key);
+        if (stored.isEmpty() || manifest.updatedAt().isAfter(stored.get().fields().time("updatedAt"))) {
+            pass.write(key, document);
+        }
+    }
+
+    /// Writes `escrow.json` first. If the run ends between the two writes, that document still
+    /// keeps every older escrow out of the target.
+    private void escrow(CopyPass pass) throws IOException, InterruptedException {
+        var key = pass.layout.escrow();
+        var document = pass.read(pass.layout.escrowSequence());
+        var fields = document.fields();
+        var digest = fields.parsed("sha256", sha256 -> new ContentDigest(sha256, 0));
+        var expected = new ContentDigest(digest.sha256(), fields.number("bytes", 1));
+        var stored = pass.inTarget(pass.layout.escrowSequence());
+        int order = stored.isEmpty() ? 1 : compareEscrows(fields, stored.get().fields());
+        if (order < 0 || (order == 0 && CopyPass.matches(target, key, expected))) {
+            return;
+        }
+        if (!CopyPass.matches(source, key, expected)) {
+            throw new DocumentException("escrow.age does not match the signed checksum");
+        }
+        pass.write(pass.layout.escrowSequence(), document);
+        try (var in = StoredInput.open(source, key, 0)) {
+            pass.write(key, expected, in);
+        }
+    }
+
+    /// A sequence number is used again if `escrow.json` is deleted from the source.
+    private static int compareEscrows(JsonFields one, JsonFields other) throws DocumentException {
+        int order = one.time("createdAt").compareTo(other.time("createdAt"));
+        if (order == 0) {
+            order = Long.compare(one.number("sequence", 0), other.number("sequence", 0));
+        }
+        return order != 0 ? order : one.time("writtenAt").compareTo(other.time("writtenAt"));
+    }
+
+    private static void lineage(CopyPass pass, ObjectKey key)
+            throws IOException, InterruptedException {
+        if (!pass.has(key)) {
+            var document = pass.read(key);
+            var lineage = LineageManifest.read(document.fields()).lineage();
+            CopyPass.requireName(pass.layout.lineage(lineage).equals(key));
+            pass.write(key, document);
+        }
+    }
+
+    private void snapshot(
+            CopyPass pass, ObjectKey key, Map<LineageId, PrunedBackups> pruned, Context context)
+            throws IOException, InterruptedException {
+        var layout = pass.layout;
+        var place = RepositoryLayout.parseBackupKey(key, layout.snapshots()).orElse(null);
+        if (place == null || !layout.part(place.lineage(), place.id(), place.name()).equals(key)) {
+            return;
+        }
+        var lineage = place.lineage();
+        var complete =
+                pass.has(layout.manifest(lineage, place.id()))
+                        && (pass.has(layout.data(lineage, place.id(), false))
+                                || pass.has(layout.data(lineage, place.id(), true)));
+        if (place.name().equals(RepositoryLayout.HOLD) && !(complete && pass.has(key))) {
+            // Manifests and verification records have a signed ID too, but no reason.
+            var hold = pass.read(key);
+            CopyPass.requireName(
+                    hold.fields().optionalString("reason").isPresent()
+                            && hold.fields().string("id").equals(place.id().toString()));
+            if (complete) {
+                pass.write(key, hold);
+            } else {
+                // Even if the target has pruned it, which may have happened before the hold arrived.
+                backup(pass, place, Optional.of(hold), context);
+            }
+        } else if (place.name().equals(RepositoryLayout.MANIFEST) && !complete) {
+            if (!pruned.containsKey(lineage) && pass.has(layout.pruned(lineage))) {
+                pruned.put(lineage, PrunedBackups.read(target, layout, lineage, trusted));
+            }
+            var record = pruned.get(lineage);
+            if (record == null || !record.contains(place.id())) {
+                backup(pass, place, Optional.empty(), context);
+            }
+        }
+    }
+
+    private void backup(CopyPass pass, BackupObject place, Optional<Document> hold, Context context)
+            throws IOException, InterruptedException {
+        var layout = pass.layout;
+        var key = layout.manifest(place.lineage(), place.id());
+        var document = pass.read(key);
+        var manifest = ManifestFormat.read(document.fields());
+        CopyPass.requireName(
+                manifest.cluster().equals(cluster)
+                        && layout.manifest(manifest.lineage(), manifest.id()).equals(key));
+        var data = layout.data(manifest);
+        if (!pass.has(data) || !CopyPass.matches(target, data, manifest.stored())) {
+            context.listener().started("copying " + manifest.id(), manifest.stored().bytes());
+            try (var in = StoredInput.open(source, data, 0)) {
+                pass.write(data, manifest.stored(), in);
+            } catch (NoSuchFileException gone) {
+                throw source.find(key).isEmpty() ? gone : new DocumentException("the data is missing", gone);
+            }
+        }
+        if (hold.isPresent()) {
+            pass.write(layout.part(place.lineage(), place.id(), RepositoryLayout.HOLD), hold.get());
+        }
+        pass.write(key, document);
+        pass.backups++;
+    }
+
+    /// Copies drills and the verifications of a backup's content. The others describe only the
+    /// source's object: damage there must not condemn the copy, and a later success must not clear
+    /// damage that was found in the target.
+    private static void record(CopyPass pass, ObjectKey key)
+            throws IOException, InterruptedException {
+        var layout = pass.layout;
+        if (pass.has(key)) {
+            return;
+        }
+        if (layout.drillTime(key).isPresent()) {
+            var document = pass.read(key);
+            CopyPass.requireName(layout.drill(DrillRecord.read(document.fields())).equals(key));
+            pass.write(key, document);
+            return;
+        }
+        var place = RepositoryLayout.parseBackupKey(key, layout.verifications()).orElse(null);
+        if (place != null
+                && place.name().matches("(hashkv|restored|corrupt)-.*")
+                && pass.has(layout.manifest(place.lineage(), place.id()))
+                && pass.keys(layout.verifications(place.lineage(), place.id()) + "corrupt-").isEmpty()) {
+            var document = pass.read(key);
+            var record = VerificationRecord.read(document.fields());
+            CopyPass.requireName(layout.verification(record).equals(key));
+            if (record.level().verified() || record.reportsMismatch()) {
+                pass.write(key, document);
+            }
+        }
+    }
+}
