@@ -1,5 +1,6 @@
 package dev.quorate.cli;
 
+import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonNotifyTestCommand;
@@ -299,7 +300,8 @@ final class Commands {
                 new Verb("list", BackupListCommand::new),
                 new Verb("show", BackupShowCommand::new),
                 new Verb("verify", BackupVerifyCommand::new),
-                new Verb("export", BackupExportCommand::new),
+                new Verb("copy", BackupCopyCommand::new),
+new Verb("export", BackupExportCommand::new),
                 new Verb("import", BackupImportCommand::new),
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),

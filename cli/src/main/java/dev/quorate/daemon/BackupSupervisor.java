@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.app.automation.SecondaryCopier;
 import dev.quorate.app.activity.ActivityRecorder;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.backup.archiver.ChangeListener;
@@ -35,7 +36,7 @@ final class BackupSupervisor implements AutoCloseable {
 
     private record Archiving(ArchiveLoop loop, Worker worker) {}
 
-    private record Monitoring(ActivityRecorder activity, List<Worker> workers) {}
+    private record Monitoring(ActivityRecorder activity, List<Worker> workers, Worker secondary) {}
 
     BackupSupervisor(AutomationService automation) {
         this.automation = automation;
@@ -74,7 +75,7 @@ final class BackupSupervisor implements AutoCloseable {
                                         "backup-results",
                                         name,
                                         ActivityRecorder.INTERVAL,
-                                        automation.backupResults(cluster)::record))));
+                                        automation.backupResults(cluster)::record)), Worker.periodic("secondary", name, SecondaryCopier.INTERVAL, new SecondaryCopier(automation, cluster)::run)));
         archive(name, cluster, activity);
         schedules.add(cluster);
     }
@@ -136,6 +137,11 @@ final class BackupSupervisor implements AutoCloseable {
                                 monitors.stream().flatMap(each -> each.workers().stream()))
                         .toList();
         workers.forEach(Worker::stop);
+        // Not awaited: the secondary store may hang, and the next copy resumes.
+        monitors.map(Monitoring::secondary).ifPresent(copy -> {
+            copy.stop();
+            copy.thread().interrupt();
+        });
         for (var worker : workers) {
             worker.await(STOP_TIMEOUT);
         }

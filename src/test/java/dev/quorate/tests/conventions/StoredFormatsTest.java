@@ -44,7 +44,7 @@ class StoredFormatsTest {
                     "backup.status.LatestBackup",
                     "manager.control.EndpointsHook$LastRun",
                     "manager.observe.KnownMembers",
-                    "backup.status.RepositorySummary",
+                    "backup.status.RepositorySummary", "backup.status.SecondaryStatus", "backup.status.SecondaryStatus$Drills",
                     "manager.plan.model.RemediationState$Suspensions",
                     "manager.release.ReleaseRecord",
                     "manager.release.install.BinaryInfoCache$CacheFile",

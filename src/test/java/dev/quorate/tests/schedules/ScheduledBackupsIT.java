@@ -102,7 +102,7 @@ class ScheduledBackupsIT {
     }
 
     /// Asserts that the exported metrics are exactly the documented ones, except for those that
-    /// exist only during a failure, with an S3 store or with notification channels.
+    /// exist only during a failure, with an S3 or secondary store, or with notification channels.
     private static void expectDocumentedMetrics(int port) throws Exception {
         var documented =
                 ROW.matcher(Files.readString(PAGE))
@@ -113,7 +113,7 @@ class ScheduledBackupsIT {
                                                 "quorate_member_alarm",
                                                 "quorate_auto_repair_blocked",
                                                 "quorate_notifications_queued",
-                                                "quorate_clock_skew_seconds")
+                                                "quorate_secondary_lag_seconds", "quorate_clock_skew_seconds")
                                         .contains(name))
                         .collect(Collectors.toSet());
         assertThat(documented).hasSizeGreaterThan(50);

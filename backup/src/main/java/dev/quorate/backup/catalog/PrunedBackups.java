@@ -49,7 +49,7 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
                     ? new PrunedBackups(
                             fields.time("takenAt"),
                             fields.number("revision", 0),
-                            fields.strings("kept").stream()
+                            Stream.of(fields.string("kept").split(" ", -1))
                                     .flatMap(id -> BackupId.parse(id).stream())
                                     .collect(Collectors.toSet()))
                     : NONE;
@@ -89,8 +89,7 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
                             .filter(id -> !gone.contains(id))
                             .map(BackupId::toString)
                             .distinct()
-                            .sorted()
-                            .toList();
+                            .sorted().collect(Collectors.joining(" "));
             var fields =
                     Map.of(
                             "format", 1,

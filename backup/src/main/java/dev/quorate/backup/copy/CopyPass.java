@@ -79,7 +79,7 @@ final class CopyPass {
         if (present.size() > TARGET_OBJECTS_MAX) {
             throw new OperatorException(
                     Failure.REFUSED,
-                    ErrorCode.COPY_TARGET_UNUSABLE,
+                    ErrorCode.COPY_TARGET_TOO_LARGE,
                     "the target has more than %d objects of cluster %s"
                             .formatted(TARGET_OBJECTS_MAX, layout.cluster()),
                     "Nothing was copied.",
@@ -129,9 +129,8 @@ final class CopyPass {
         } catch (NoSuchFileException _) {
             // It was pruned or merged after it was listed.
         } catch (DocumentException | SegmentException | UnreadableException invalid) {
-            var text = Text.printable(object.key() + ": " + invalid.getMessage());
-            var problem = text.substring(0, Math.min(text.length(), EXAMPLE_LENGTH_MAX));
-            reject(problem);
+            var problem = Text.shortened(Text.printable(object.key() + ": " + invalid.getMessage()), EXAMPLE_LENGTH_MAX);
+reject(problem);
             if (!(invalid instanceof UnreadableException)
                     && context.rejected().size() < REMEMBERED_MAX) {
                 context.rejected().put(object, problem);

@@ -196,7 +196,7 @@ public final class Pruner {
         recordGaps(plan, before);
         if (!plan.expired().isEmpty()) {
             before.pass();
-            backups.recordPruned(plan.expired(), plan.own().values(), key);
+            backups.recordPruned(plan.expired(), plan.catalogEntries().values(), key);
         }
         var removed = removal.remove(plan.expired());
         var segments = removal.remove(log, plan.log().removed());

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 /// @param tookMillis the time from selecting a member to uploading the manifest
 /// @param location the store address and the backup's folder
 /// @param store the identity of the store address
+/// @param options the command-line options that select the store
 /// @param level the verification level when the backup was taken
 /// @param suspect whether a restore skips this backup by default
 /// @param before the last backup that is not suspect, if this one is
@@ -38,8 +39,7 @@ public record LatestBackup(
         long tookMillis,
         long storedBytes,
         String location,
-        String store,
-        String level,
+        String store, List<String> options, String level,
         boolean suspect,
         Optional<LatestBackup> before,
         List<LatestBackup> elsewhere) {
@@ -49,7 +49,8 @@ public record LatestBackup(
     private static final int STORES_MAX = 8;
 
     public LatestBackup {
-        elsewhere = List.copyOf(elsewhere);
+        options = List.copyOf(options);
+elsewhere = List.copyOf(elsewhere);
     }
 
     /// @param folder the backup's folder, relative to the store address
@@ -76,8 +77,7 @@ public record LatestBackup(
                         took.toMillis(),
                         manifest.stored().bytes(),
                         store + "/" + folder,
-                        store.identity(),
-                        verification
+                        store.identity(), store.arguments(), verification
                                 .map(VerificationRecord::level)
                                 .orElse(VerificationLevel.STRUCTURE)
                                 .text(),
@@ -104,9 +104,7 @@ public record LatestBackup(
                 takenAt,
                 tookMillis,
                 storedBytes,
-                location,
-                store,
-                level,
+                location, store, options, level,
                 suspect,
                 Optional.empty(),
                 List.of());
@@ -119,6 +117,11 @@ public record LatestBackup(
                 .flatMap(LatestBackup::ofAllStores)
                 .filter(backup -> backup.isIn(address))
                 .findFirst();
+    }
+
+    /// Returns the last backup that this manager uploaded to any other store.
+    public static Optional<LatestBackup> outside(StoredClusterState state, StoreAddress address) throws IOException {
+        return read(state).stream().flatMap(LatestBackup::ofAllStores).filter(backup -> !backup.isIn(address)).findFirst();
     }
 
     /// Returns when the upload finished.

@@ -321,7 +321,7 @@ public record AdoptionService(AppContext app) {
                     "use another cluster name or store prefix, or continue these backups with cluster adopt and the fingerprint of their signing key\nquorate backup list -c %s%s  # the existing backups"
                             .formatted(
                                     spec.name(),
-                                    ShellText.arguments(ClusterStore.arguments(address))),
+                                    ShellText.arguments(address.arguments())),
                     problem);
         }
     }
@@ -366,7 +366,7 @@ public record AdoptionService(AppContext app) {
             created.storeCaveats().forEach(warning -> progress.note("warning: " + warning));
             var key = scope.trustedKey().orElseThrow();
             var signer = key.fingerprint();
-            var arguments = new ArrayList<>(ClusterStore.arguments(scope.address()));
+            var arguments = new ArrayList<>(scope.address().arguments());
             arguments.addAll(List.of("--trust", signer));
             if (plan.summary().encrypted()) {
                 arguments.addAll(List.of("--identity", "FILE"));

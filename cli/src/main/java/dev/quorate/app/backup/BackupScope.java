@@ -157,7 +157,7 @@ public record BackupScope(
                                 ? "quorate backup list%s  # lists the clusters in the store"
                                         .formatted(
                                                 ShellText.arguments(
-                                                        ClusterStore.arguments(given.get())))
+                                                        given.get().arguments()))
                                 : "pass the name of a top-level folder of the store with -c"
                         : "quorate cluster list\n"
                                 + "if the cluster exists only in a backup store, add --store"
@@ -184,6 +184,11 @@ public record BackupScope(
     public boolean isConfiguredStore() throws IOException {
         return cluster.isPresent()
                 && address.equals(ClusterStore.address(stateDirectory, cluster.get()));
+    }
+
+    /// Returns the secondary store in the spec of a cluster in the state directory.
+    public Optional<StoreAddress> secondary() throws IOException {
+        return cluster.isPresent() ? cluster.get().spec().backup().secondary() : Optional.empty();
     }
 
     /// Returns whether the cluster is in the state directory and has not been destroyed.

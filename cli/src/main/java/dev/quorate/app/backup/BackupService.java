@@ -1,5 +1,7 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.OperatorException;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
@@ -165,12 +167,21 @@ public record BackupService(AppContext app, BackupScope scope) {
         return new HoldState(backup.id().toString(), true, backup.held());
     }
 
-    /// Removes the hold from a backup.
+    /// Removes the hold from a backup. A release in the configured store covers the secondary too,
+    /// because the daemon copies no deletions.
     public HoldState release(String id) throws IOException {
-        scope.requireOwnership();
+        var cluster = scope.requireOwnership();
         var backup = scope.find(id);
-        return new HoldState(
-                backup.id().toString(), false, scope.repository().release(backup.manifest()));
+        var held = scope.repository().release(backup.manifest());
+        if (scope.secondary().isPresent() && scope.isConfiguredStore()) {
+            try (var secondary = ClusterStore.open(scope.stateDirectory(), cluster, scope.secondary())) {
+                held |= secondary.repository().release(backup.manifest());
+            } catch (OperatorException failed) {
+                throw failed.withUnchanged("The backup is released in the backup store, but not in the secondary store.")
+                        .withRemedy("quorate backup release %s -c %s%s".formatted(backup.id(), scope.name(), ShellText.arguments(scope.secondary().orElseThrow().arguments())));
+            }
+        }
+        return new HoldState(backup.id().toString(), false, held);
     }
 
     /// Returns the revisions that can be restored from the store.

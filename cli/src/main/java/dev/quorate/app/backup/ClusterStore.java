@@ -68,25 +68,6 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
         return ChangeLog.of(store, cluster);
     }
 
-    /// Returns the command-line options that select a store.
-    public static List<String> arguments(StoreAddress address) {
-        var arguments = new ArrayList<>(List.of("--store", address.toString()));
-        if (address instanceof StoreAddress.S3(_, _, var s3)) {
-            s3.endpoint()
-                    .ifPresent(url -> arguments.addAll(List.of("--s3-endpoint", url.toString())));
-            s3.region().ifPresent(region -> arguments.addAll(List.of("--s3-region", region)));
-            if (s3.pathStyle()) {
-                arguments.add("--s3-path-style");
-            }
-            s3.caFile().ifPresent(file -> arguments.addAll(List.of("--s3-ca", file.toString())));
-            s3.profile().ifPresent(name -> arguments.addAll(List.of("--s3-profile", name)));
-            s3.kmsKeyId().ifPresent(id -> arguments.addAll(List.of("--s3-kms-key-id", id)));
-            s3.storageClass()
-                    .ifPresent(name -> arguments.addAll(List.of("--s3-storage-class", name)));
-        }
-        return arguments;
-    }
-
     /// Returns the retention policy in the cluster's spec.
     public static RetentionPolicy retention(Cluster cluster) throws IOException {
         var settings = cluster.spec().backup().retention();

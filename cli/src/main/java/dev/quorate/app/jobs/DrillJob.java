@@ -1,5 +1,8 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -100,7 +103,7 @@ final class DrillJob implements Job {
 
     private Outcome drillIfDecryptable(Task task) throws IOException, InterruptedException {
         try {
-            return runDrill(task);
+            return alternate(task);
         } catch (OperatorException problem) {
             if (problem.failure() == Failure.WRONG_KEY) {
                 var why =
@@ -132,12 +135,33 @@ final class DrillJob implements Job {
         return new InterruptedException("the drill was interrupted");
     }
 
-    private Outcome runDrill(Task task) throws IOException, InterruptedException {
-        var name = task.cluster().name();
-        try (var scope =
-                BackupScope.openConfigured(app.stateDirectory(), app.clusters().open(name))
-                        .withIdentities(identities)) {
-            var finished =
+    /// Drills the secondary store every other time, unless its copy is failing.
+    private Outcome alternate(Task task) throws IOException, InterruptedException {
+        var state = task.cluster().state();
+        var secondary = task.cluster().spec().backup().secondary();
+        if (secondary.isEmpty()) {
+            return runDrill(task, secondary);
+        }
+        var drills = SecondaryStatus.Drills.read(state, secondary.get());
+        var copy = SecondaryStatus.read(state, secondary.get());
+        if (drills.last() || copy.currentAsOf().isEmpty() || !copy.problem().isEmpty()) {
+            return runDrill(task, Optional.empty());
+        }
+        try {
+            var outcome = runDrill(task, secondary);
+            return new Outcome(outcome.succeeded(), outcome.message() + " (secondary store)", outcome.remedy());
+        } catch (OperatorException failed) {
+            if (!interrupted(failed) && failed.failure() != Failure.WRONG_KEY) {
+                // The retry uses the primary store, and its success must not hide this failure.
+                drills.record(state, true, failed.problem());
+            }
+            throw failed;
+        }
+    }
+
+    private Outcome runDrill(Task task, Optional<StoreAddress> store) throws IOException, InterruptedException {
+        try (var scope = BackupScope.openForWriting(app, task.cluster().name(), store).withIdentities(identities)) {
+var finished =
                     task.interruptedAt().isPresent()
                             ? completedSince(scope, task.interruptedAt().get())
                             : Optional.<DrillRecord>empty();
@@ -168,6 +192,12 @@ final class DrillJob implements Job {
                                     corruption::add));
             task.lock().check();
             drills.record(plan, drill);
+            if (store.isPresent()) {
+                // `dr status` reads the history there.
+                try (var primary = ClusterStore.open(app.stateDirectory(), task.cluster())) {
+                    DrillRecords.open(primary.store(), scope.name()).record(drill, task.cluster().pki().signer());
+                }
+            }
             return outcome(drill, corruption.stream().findFirst());
         }
     }

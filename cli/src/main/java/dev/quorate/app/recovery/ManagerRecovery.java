@@ -131,7 +131,7 @@ public record ManagerRecovery(
         var name = repository.cluster();
         requireUnused(directory.clusterDirectory(name));
         if (!repository.escrow().exists()) {
-            var store = ShellText.arguments(ClusterStore.arguments(address));
+            var store = ShellText.arguments(address.arguments());
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.ESCROW_MISSING,

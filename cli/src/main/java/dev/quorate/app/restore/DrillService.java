@@ -1,5 +1,7 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
@@ -119,6 +121,11 @@ public record DrillService(AppContext app, BackupScope scope) {
     void save(DrillRecord drill) throws IOException, InterruptedException {
         var cluster = scope.cluster().orElseThrow();
         LatestDrill.write(cluster.state(), drill);
+        var secondary = scope.secondary();
+        var there = secondary.map(StoreAddress::identity).equals(Optional.of(scope.address().identity()));
+        if (secondary.isPresent()) {
+            SecondaryStatus.Drills.read(cluster.state(), secondary.get()).record(cluster.state(), there, drill.problem().orElse(""));
+        }
         DrillRecords.open(scope.store(), scope.name()).record(drill, cluster.pki().signer());
     }
 

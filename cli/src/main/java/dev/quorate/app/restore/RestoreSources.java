@@ -1,5 +1,8 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.Text;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -171,7 +174,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
 
     Resolution resolve(RestoreTarget target, Optional<ObjectDecoder> decoder)
             throws IOException, InterruptedException {
-        var resolution = resolver().resolve(target);
+        var resolution = resolveOrNameOtherStore(target);
         if (target instanceof RestoreTarget.Latest
                 && replaced.isPresent()
                 && catalog.newest().isPresent()) {
@@ -205,6 +208,28 @@ public final class RestoreSources implements SnapshotHistorySearch {
                                         point.explanation().size()));
         explanation.addAll(0, start.explanation());
         return resolver().at(target, point.lineage(), start.revision(), explanation);
+    }
+
+    private Resolution resolveOrNameOtherStore(RestoreTarget target) throws IOException, InterruptedException {
+        try {
+            var resolution = resolver().resolve(target);
+            return resolution instanceof Resolution.Unreachable missed && missed.failure() == Failure.TARGET_UNREACHABLE && missed.before().isEmpty()
+                    ? new Resolution.Unreachable(missed.failure(), missed.code(), missed.problem() + otherStore(), catalog, missed.before(), missed.after())
+                    : resolution;
+        } catch (OperatorException failed) {
+            throw failed.code() == ErrorCode.NO_BACKUP || failed.code() == ErrorCode.NO_SUCH_BACKUP
+                    ? new OperatorException(failed.failure(), failed.code(), failed.problem() + otherStore(), failed.unchanged(), failed.remedy(), failed)
+                    : failed;
+        }
+    }
+
+    /// Returns a clause that names the store that the cluster used before, or an empty string.
+    private String otherStore() throws IOException {
+        return !scope.isConfiguredStore()
+                ? ""
+                : LatestBackup.outside(scope.cluster().orElseThrow().state(), scope.address())
+                        .map(last -> "; another store has backups until %s: use%s".formatted(Text.time(last.takenAt()), ShellText.arguments(last.options())))
+                        .orElse("");
     }
 
     public RestorePointResolver resolver() {

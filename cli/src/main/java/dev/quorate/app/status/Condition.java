@@ -54,6 +54,7 @@ public record Condition(
         JOB_FAILING("JobFailing", Severity.WARNING),
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
         DRILL_FAILED("DrillFailed", Severity.WARNING),
+        SECONDARY_FAILING("SecondaryFailing", Severity.WARNING),
         ESCROW_OUTDATED("EscrowOutdated", Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
         HOOK_FAILING("HookFailing", Severity.WARNING),

@@ -43,8 +43,7 @@ public record RecoveryStatus(
         Optional<RepositorySummary> summary,
         Optional<ArchiverHeartbeat> archiver,
         List<Schedule> schedules,
-        Optional<LatestDrill> drill,
-        Instant now) {
+        Optional<LatestDrill> drill, Optional<SecondaryReport> secondary, Instant now) {
     /// The JSON form of the status.
     record Report(
             Optional<String> lastSnapshot,
@@ -61,7 +60,7 @@ public record RecoveryStatus(
             boolean objectiveMissed,
             Optional<Instant> windowStart,
             Optional<Instant> windowEnd,
-            List<MissingRange> gaps) {}
+            List<MissingRange> gaps, Optional<SecondaryReport> secondary) {}
 
     record DrillReport(
             Instant at,
@@ -87,8 +86,8 @@ public record RecoveryStatus(
         var latest = LatestBackup.read(state);
         var archiver = ArchiverHeartbeat.read(state);
         var end = clock.instant();
-        var read =
-                new RecoveryStatus(
+        var secondary = spec.backup().secondary();
+var read = new RecoveryStatus(
                         spec,
                         state.record().createdAt(),
                         daemonRunning,
@@ -96,8 +95,7 @@ public record RecoveryStatus(
                         summary,
                         archiver,
                         new ScheduleRecords(state).schedules(spec),
-                        LatestDrill.read(state),
-                        end);
+                        LatestDrill.read(state), secondary.isEmpty() ? Optional.empty() : Optional.of(SecondaryReport.of(state, secondary.get(), daemonRunning, start)), end);
         var now = read.storedUntil().filter(start::isBefore).orElse(start);
         return new RecoveryStatus(
                 spec,
@@ -107,8 +105,7 @@ public record RecoveryStatus(
                 summary,
                 archiver,
                 read.schedules,
-                read.drill,
-                now);
+                read.drill, read.secondary, now);
     }
 
     /// Prefers the repository scan to the local record of the last backup if the scan is newer.
@@ -303,8 +300,8 @@ public record RecoveryStatus(
                                                 Type.ARCHIVE_FAILING,
                                                 "archiving is failing: " + problem)
                                         .withRemedy(archiveStatus)));
-        return conditions;
-    }
+        secondary.ifPresent(report -> conditions.addAll(report.conditions()));
+return conditions; }
 
     private List<Condition> failingJobs() {
         return schedules.stream()
@@ -357,6 +354,6 @@ public record RecoveryStatus(
                 objectiveMissed(),
                 window().map(Window::start),
                 windowEnd(),
-                window().map(Window::gaps).orElse(List.of()));
+                window().map(Window::gaps).orElse(List.of()), secondary);
     }
 }

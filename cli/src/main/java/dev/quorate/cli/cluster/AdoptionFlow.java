@@ -109,7 +109,7 @@ record AdoptionFlow(
                         .withEscrow(escrow);
         var changes = SpecDiff.between(cluster.spec(), desired);
         var unchanged = changes.isEmpty();
-        PlanView.printChanges(terminal, changes);
+        PlanView.printChanges(terminal, cluster, cluster.spec(), desired);
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());
         if (unchanged || change.dryRun) {
             terminal.print(

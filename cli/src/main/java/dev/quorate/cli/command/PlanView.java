@@ -1,5 +1,8 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.app.backup.CopyService;
 import dev.quorate.Text;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.DryRunResult;
@@ -30,7 +33,7 @@ public final class PlanView {
                 DryRunResult.of(plan.cluster().name(), changes, preview),
                 format,
                 _ -> {
-                    printChanges(terminal, changes);
+                    printChanges(terminal, plan.cluster(), plan.current(), plan.desired());
                     var update =
                             "update %s of the spec".formatted(Text.count(changes.size(), "field"));
                     if (!changes.isEmpty()
@@ -49,10 +52,17 @@ public final class PlanView {
     }
 
     /// Prints the fields of a spec that change, if any.
-    public static void printChanges(Terminal terminal, List<SpecDiff.Change> changes) {
+    public static void printChanges(Terminal terminal, Cluster cluster, ClusterSpec current, ClusterSpec desired) {
+        var changes = SpecDiff.between(current, desired);
         if (!changes.isEmpty()) {
             terminal.note("Spec changes:");
             changes.forEach(change -> terminal.note("  " + Text.printable(change.toString())));
+        }
+        var from = cluster.backupStore(current);
+        var to = cluster.backupStore(desired);
+        if (!from.identity().equals(to.identity())) {
+            terminal.note("note:  older backups stay behind in %s; copy them after the change".formatted(from));
+            terminal.next(CopyService.command(cluster.name(), from, to));
         }
     }
 
@@ -71,7 +81,7 @@ public final class PlanView {
     /// Prints a plan that is about to be confirmed.
     static void print(Terminal terminal, ChangePlan plan) {
         noteUnfinishedDestroy(terminal, plan);
-        printChanges(terminal, plan.changes());
+        printChanges(terminal, plan.cluster(), plan.current(), plan.desired());
         printSteps(terminal, plan.command(), plan.preview());
     }
 

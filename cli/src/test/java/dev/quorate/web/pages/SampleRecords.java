@@ -91,7 +91,7 @@ final class SampleRecords {
                         Optional.empty(),
                         List.of(),
                         Optional.of(drill),
-                        NOW);
+                        Optional.empty(), NOW);
         var status =
                 new ClusterStatus(
                         name,

@@ -295,7 +295,12 @@ public final class Cluster implements AutoCloseable {
 
     /// Returns the backup store in the spec, or else the default one.
     public StoreAddress backupStore() throws IOException {
-        return spec().backup().store().orElse(new StoreAddress.Directory(stateDirectory.store()));
+        return backupStore(spec());
+    }
+
+    /// Returns the backup store that the cluster would have with this spec.
+    public StoreAddress backupStore(ClusterSpec spec) {
+        return spec.backup().store().orElse(new StoreAddress.Directory(stateDirectory.store()));
     }
 
     public MemberVersions memberVersions() throws IOException {

@@ -115,14 +115,14 @@ public record ClusterSpec(
             boolean automatic, Duration dataLost, Duration hostLost, int maxPerDay) {}
 
     /// @param store the backup store; empty for `store` in the state directory
+    /// @param secondary the store in which the daemon keeps a copy, if any
     /// @param recipients age public keys to encrypt backups for; empty disables encryption
     /// @param escrow age public keys for the escrow copy of Quorate's own keys and records, which
     ///   is stored with the backups; empty disables escrow
     /// @param snapshots the snapshot schedule, if any
     /// @param archive continuous archiving, if enabled
     /// @param verification scheduled verification of stored backups, if enabled
-    public record BackupSettings(
-            Optional<StoreAddress> store,
+    public record BackupSettings(Optional<StoreAddress> store, Optional<StoreAddress> secondary,
             List<String> recipients,
             List<String> escrow,
             Optional<CronSchedule> snapshots,
@@ -130,11 +130,14 @@ public record ClusterSpec(
             RetentionSettings retention,
             Optional<VerificationSettings> verification) {
         public BackupSettings {
+            // After a recovery from the secondary store, that store is the primary.
+            var primary = store.map(StoreAddress::identity).orElse("");
+            secondary = secondary.filter(other -> !other.identity().equals(primary));
             recipients = List.copyOf(recipients);
             escrow = List.copyOf(escrow);
         }
 
-        /// Creates settings without escrow.
+        /// Creates settings without escrow and without a secondary store.
         public BackupSettings(
                 Optional<StoreAddress> store,
                 List<String> recipients,
@@ -142,7 +145,7 @@ public record ClusterSpec(
                 Optional<FlushSettings> archive,
                 RetentionSettings retention,
                 Optional<VerificationSettings> verification) {
-            this(store, recipients, List.of(), snapshots, archive, retention, verification);
+            this(store, Optional.empty(), recipients, List.of(), snapshots, archive, retention, verification);
         }
     }
 
@@ -271,7 +274,7 @@ public record ClusterSpec(
     public ClusterSpec withRecipients(List<String> wanted) {
         var updated =
                 new BackupSettings(
-                        backup.store(),
+backup.store(), backup.secondary(),
                         wanted,
                         backup.escrow(),
                         backup.snapshots(),
@@ -285,7 +288,7 @@ public record ClusterSpec(
     public ClusterSpec withEscrow(List<String> added) {
         var updated =
                 new BackupSettings(
-                        backup.store(),
+backup.store(), backup.secondary(),
                         backup.recipients(),
                         Stream.concat(backup.escrow().stream(), added.stream()).distinct().toList(),
                         backup.snapshots(),
@@ -298,8 +301,7 @@ public record ClusterSpec(
     public ClusterSpec withStore(StoreAddress wanted) {
         var updated =
                 new BackupSettings(
-                        Optional.of(wanted),
-                        backup.recipients(),
+                        Optional.of(wanted), backup.secondary(), backup.recipients(),
                         backup.escrow(),
                         backup.snapshots(),
                         backup.archive(),

@@ -62,8 +62,8 @@ public final class BackupDecoder {
         var retention =
                 section.flatMap(backup -> backup.section("retention", SectionSchema.RETENTION))
                         .map(BackupDecoder::retention);
-        return new BackupSettings(
-                section.flatMap(BackupDecoder::store),
+        var store = section.flatMap(backup -> store(backup, SectionSchema.S3));
+ return new BackupSettings(store, secondary(store),
                 recipients("encryption", SectionSchema.ENCRYPTION),
                 recipients("escrow", SectionSchema.ESCROW),
                 unlessDisabled(
@@ -113,8 +113,22 @@ public final class BackupDecoder {
                         .orElse(FLUSH_DEFAULT.flushBytes()));
     }
 
-    private static Optional<StoreAddress> store(Section backup) {
-        var options = backup.section("s3", SectionSchema.S3).map(BackupDecoder::options);
+    private Optional<StoreAddress> secondary(Optional<StoreAddress> primary) {
+        var secondary = section.flatMap(backup -> backup.section("secondary", SectionSchema.SECONDARY)).filter(Section::enabled);
+        if (secondary.isEmpty()) {
+            return Optional.empty();
+        }
+        var store = store(secondary.get(), SectionSchema.SECONDARY_S3);
+        if (!secondary.get().has("store") && !secondary.get().has("s3")) {
+            secondary.get().refuse("store", "is required", "use s3://bucket/prefix");
+        } else if (store.isPresent() && store.map(StoreAddress::identity).equals(primary.map(StoreAddress::identity))) {
+            secondary.get().refuse("store", "is the same as backup.store", "use another bucket or directory");
+        }
+        return store;
+    }
+
+    private static Optional<StoreAddress> store(Section backup, SectionSchema s3) {
+        var options = backup.section("s3", s3).map(BackupDecoder::options);
         var address =
                 backup.optional("store", value -> StoreAddress.parse(value.text()), STORE_REMEDY);
         if (address.isEmpty()) {

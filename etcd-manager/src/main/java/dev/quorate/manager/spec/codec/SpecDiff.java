@@ -130,7 +130,8 @@ public final class SpecDiff {
             case "replacement.automatic" -> !after.replacement().automatic();
             // The existing backups stay behind, so the recovery window starts again.
             case "backup.store", "backup.s3.endpoint" -> true;
-            case "backup.encryption.recipients" -> !now.recipients().containsAll(old.recipients());
+            case "backup.secondary.store" -> now.secondary().isEmpty();
+case "backup.encryption.recipients" -> !now.recipients().containsAll(old.recipients());
             case "backup.escrow.recipients" -> !now.escrow().containsAll(old.escrow());
             case "backup.snapshots.enabled" -> now.snapshots().isEmpty();
             case "backup.archive.enabled" -> now.archive().isEmpty();

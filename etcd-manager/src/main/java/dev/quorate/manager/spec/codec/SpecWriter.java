@@ -203,7 +203,11 @@ public final class SpecWriter {
 
     private void backup(BackupSettings backup) {
         open(1, "backup");
-        backup.store().ifPresent(this::store);
+        backup.store().ifPresent(store -> store(2, store));
+        backup.secondary().ifPresent(store -> {
+            open(2, "secondary");
+            store(3, store);
+        });
         feature("snapshots", backup.snapshots(), snapshots -> schedule(3, snapshots));
         feature(
                 "archive",
@@ -254,20 +258,20 @@ public final class SpecWriter {
         field(depth, "timeZone", schedule.zone().getId());
     }
 
-    private void store(StoreAddress store) {
-        field(2, "store", store.toString());
+    private void store(int depth, StoreAddress store) {
+        field(depth, "store", store.toString());
         switch (store) {
             case StoreAddress.Directory directory -> {}
             case StoreAddress.S3 s3 when s3.options().equals(StoreAddress.Options.NONE) -> {}
             case StoreAddress.S3 s3 -> {
-                open(2, "s3");
-                s3.options().endpoint().ifPresent(uri -> field(3, "endpoint", uri.toString()));
-                s3.options().region().ifPresent(region -> field(3, "region", region));
-                literal(3, "pathStyle", Boolean.toString(s3.options().pathStyle()));
-                s3.options().caFile().ifPresent(file -> field(3, "caFile", file.toString()));
-                s3.options().profile().ifPresent(name -> field(3, "profile", name));
-                s3.options().kmsKeyId().ifPresent(id -> field(3, "kmsKeyId", id));
-                s3.options().storageClass().ifPresent(name -> field(3, "storageClass", name));
+                open(depth, "s3");
+                s3.options().endpoint().ifPresent(uri -> field(depth + 1, "endpoint", uri.toString()));
+                s3.options().region().ifPresent(region -> field(depth + 1, "region", region));
+                literal(depth + 1, "pathStyle", Boolean.toString(s3.options().pathStyle()));
+                s3.options().caFile().ifPresent(file -> field(depth + 1, "caFile", file.toString()));
+                s3.options().profile().ifPresent(name -> field(depth + 1, "profile", name));
+                s3.options().kmsKeyId().ifPresent(id -> field(depth + 1, "kmsKeyId", id));
+                s3.options().storageClass().ifPresent(name -> field(depth + 1, "storageClass", name));
             }
         }
     }

@@ -1,5 +1,7 @@
 package dev.quorate.manager.spec.value;
 
+import java.util.ArrayList;
+import java.util.List;
 import dev.quorate.OperatorException;
 
 import java.net.URI;
@@ -14,6 +16,25 @@ public sealed interface StoreAddress {
     /// can have the same name.
     default String identity() {
         return toString();
+    }
+
+    /// Returns the command-line options that select this store.
+    default List<String> arguments() {
+        var arguments = new ArrayList<>(List.of("--store", toString()));
+        if (this instanceof S3(_, _, var s3)) {
+            s3.endpoint()
+                    .ifPresent(url -> arguments.addAll(List.of("--s3-endpoint", url.toString())));
+            s3.region().ifPresent(region -> arguments.addAll(List.of("--s3-region", region)));
+            if (s3.pathStyle()) {
+                arguments.add("--s3-path-style");
+            }
+            s3.caFile().ifPresent(file -> arguments.addAll(List.of("--s3-ca", file.toString())));
+            s3.profile().ifPresent(name -> arguments.addAll(List.of("--s3-profile", name)));
+            s3.kmsKeyId().ifPresent(id -> arguments.addAll(List.of("--s3-kms-key-id", id)));
+            s3.storageClass()
+                    .ifPresent(name -> arguments.addAll(List.of("--s3-storage-class", name)));
+        }
+        return arguments;
     }
 
     /// A directory on this machine.

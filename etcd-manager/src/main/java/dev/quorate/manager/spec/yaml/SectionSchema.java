@@ -101,8 +101,7 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
             new SectionSchema(
                     "spec.backup",
                     List.of(
-                            "store",
-                            "s3",
+                            "store", "s3", "secondary",
                             "snapshots",
                             "archive",
                             "encryption",
@@ -159,6 +158,11 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                             "storageClass"),
                     Map.of());
 
+    public static final SectionSchema SECONDARY =
+            new SectionSchema("spec.backup.secondary", List.of("enabled", "store", "s3"), Map.of());
+
+    public static final SectionSchema SECONDARY_S3 = new SectionSchema("spec.backup.secondary.s3", S3.keys(), Map.of());
+
     public static final SectionSchema RETENTION =
             new SectionSchema(
                     "spec.backup.retention",
@@ -178,8 +182,7 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     TLS,
                     REPLACEMENT,
                     GRACE,
-                    BACKUP,
-                    S3,
+                    BACKUP, S3, SECONDARY, SECONDARY_S3,
                     SNAPSHOTS,
                     ARCHIVE,
                     ENCRYPTION,

@@ -1,0 +1,70 @@
+package dev.quorate.backup.status;
+
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
+
+/// The progress of the daemon's copy to a cluster's secondary store.
+///
+/// @param store the identity of the store address
+/// @param currentAsOf the secondary has everything that the primary had at this time
+/// @param problem why the last copy failed or was incomplete, or an empty string
+/// @param prunedAt when retention last started there
+/// @param pruneProblem why that failed, or an empty string
+public record SecondaryStatus(
+        int format,
+        String store,
+        Optional<Instant> currentAsOf,
+        String problem,
+        Instant prunedAt,
+        String pruneProblem) {
+    /// The record of drills, which another thread or process writes.
+    ///
+    /// @param last whether the last drill used the secondary store
+    /// @param problem why the last drill there failed, or an empty string
+    public record Drills(int format, String store, boolean last, String problem) {
+        public static Drills read(StoredClusterState state, StoreAddress store) throws IOException {
+            return file(state)
+                    .readIfValid()
+                    .filter(drills -> drills.store.equals(store.identity()))
+                    .orElse(new Drills(1, store.identity(), false, ""));
+        }
+
+        public void record(StoredClusterState state, boolean secondary, String result) throws IOException {
+            file(state).write(new Drills(format, store, secondary, secondary ? result : problem));
+        }
+
+        private static StateRecord<Drills> file(StoredClusterState state) {
+            return state.record("secondary-drills.json", Drills.class);
+        }
+    }
+
+    /// Returns the initial status if nothing is recorded for this store.
+    public static SecondaryStatus read(StoredClusterState state, StoreAddress store) throws IOException {
+        return file(state)
+                .readIfValid()
+                .filter(status -> status.store.equals(store.identity()))
+                .orElse(new SecondaryStatus(1, store.identity(), Optional.empty(), "", Instant.EPOCH, ""));
+    }
+
+    /// @param complete when the copy started, if it is complete
+    public SecondaryStatus copied(Optional<Instant> complete, String result) {
+        return new SecondaryStatus(format, store, complete.or(() -> currentAsOf), result, prunedAt, pruneProblem);
+    }
+
+    public SecondaryStatus pruned(Instant start, String result) {
+        return new SecondaryStatus(format, store, currentAsOf, problem, start, result);
+    }
+
+    public void write(StoredClusterState state) throws IOException {
+        file(state).write(this, StateStore.Durability.NONE);
+    }
+
+    private static StateRecord<SecondaryStatus> file(StoredClusterState state) {
+        return state.record("secondary.json", SecondaryStatus.class);
+    }
+}

@@ -1,0 +1,130 @@
+package dev.quorate.app.automation;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.Errors;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.CopyService;
+import dev.quorate.backup.archiver.MergedSegmentCleaner;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.retention.Pruner;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.backup.status.SecondaryStatus;
+import dev.quorate.backup.store.StoredObject;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps the secondary store of one cluster current, and applies retention there. It takes none of
+/// the cluster's locks, so a store that hangs cannot delay a backup.
+public final class SecondaryCopier {
+    public static final Duration INTERVAL = Duration.ofSeconds(15);
+    private static final Logger LOG = LoggerFactory.getLogger(SecondaryCopier.class);
+
+    /// Retention is due for all clusters at the same time, and each catalog takes memory.
+    private static final Semaphore CATALOGS = new Semaphore(4);
+
+    private final AutomationService automation;
+    private final StoredClusterState state;
+    private final Map<StoredObject, String> rejected = new HashMap<>();
+    private Set<LogCatalog.Entry> redundant = Set.of();
+    private long cleanedNanos = System.nanoTime();
+
+    public SecondaryCopier(AutomationService automation, StoredClusterState state) {
+        this.automation = automation;
+        this.state = state;
+    }
+
+    /// Copies once. The status reports failures.
+    public void run() throws InterruptedException {
+        try {
+            if (!automation.stateAvailable()
+                    || automation.directory().spec(state).backup().secondary().isEmpty()
+                    || state.record().state() != State.ACTIVE) {
+                return;
+            }
+            try (var cluster = automation.open(state)) {
+                var secondary = cluster.spec().backup().secondary();
+                if (secondary.isPresent() && copy(secondary.get()) && CATALOGS.tryAcquire()) {
+                    try {
+                        maintain(cluster, secondary.get());
+                    } finally {
+                        CATALOGS.release();
+                    }
+                }
+            }
+        } catch (OperatorException | IOException e) {
+            LOG.atDebug().addKeyValue("cluster", state.name()).setCause(e).log("cannot maintain the secondary store");
+        }
+    }
+
+    private void gate() throws IOException {
+        automation.watch(state).check();
+    }
+
+    /// @return whether all holds were compared, without which retention must not run
+    private boolean copy(StoreAddress to) throws IOException, InterruptedException {
+        var start = automation.clock().instant();
+        var status = SecondaryStatus.read(state, to);
+        try (var cluster = automation.open(state);
+                var scope = BackupScope.openConfigured(automation.directory(), cluster)) {
+            var copied = new CopyService(scope, automation.clock()).copy(to, rejected, this::gate, ProgressListener.NONE);
+            save(status.copied(Optional.of(start).filter(_ -> copied.current()), String.join("; ", copied.problems())));
+            return true;
+        } catch (IOException | RuntimeException failed) {
+            save(status.copied(Optional.empty(), Errors.toOperatorException(failed).problem()));
+            return false;
+        }
+    }
+
+    /// Prunes after each run of the retention schedule, so that pausing it covers both stores.
+    private void maintain(Cluster cluster, StoreAddress address) throws IOException, InterruptedException {
+        var now = automation.clock().instant();
+        var status = SecondaryStatus.read(state, address);
+        var prune =
+                new ScheduleRecords(state)
+                        .schedule(JobType.RETENTION, cluster.spec())
+                        .flatMap(schedule -> schedule.status().lastTried())
+                        .filter(tried -> status.prunedAt().isBefore(tried) || status.prunedAt().isAfter(now))
+                        .isPresent();
+        if (!prune && System.nanoTime() - cleanedNanos < MergedSegmentCleaner.EVERY.toNanos()) {
+            return;
+        }
+        try (var store = ClusterStore.open(automation.directory(), cluster, Optional.of(address))) {
+            if (prune) {
+                var _ = new Pruner(store.repository(), store.log(cluster), cluster.pki().signer(), ClusterStore.retention(cluster), automation.clock())
+                        .run(this::gate);
+                save(status.pruned(now, ""));
+            } else {
+                cleanedNanos = System.nanoTime();
+                rejected.clear();
+                redundant = new MergedSegmentCleaner(store.log(cluster), this::gate, state.scratch()).cleanUp(redundant);
+            }
+        } catch (IOException | RuntimeException failed) {
+            if (!prune) {
+                throw failed;
+            }
+            save(status.pruned(now, Errors.toOperatorException(failed).problem()));
+        }
+    }
+
+    private void save(SecondaryStatus status) throws IOException, InterruptedException {
+        if (Thread.interrupted() || automation.watch(state).stopping()) {
+            throw new InterruptedException();
+        }
+        gate();
+        status.write(state);
+    }
+}

@@ -1,0 +1,143 @@
+package dev.quorate.app.backup;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.copy.RepositoryCopy;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.repository.SnapshotUploader;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.StoredObject;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.value.StoreAddress;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Copies the repository of one cluster to another store.
+public record CopyService(BackupScope scope, InstantSource clock) {
+    /// What was copied.
+    ///
+    /// @param rejected the number of objects that failed verification
+    /// @param problems why the copy is incomplete
+    /// @param current whether the target has the newest data that this manager stored
+    public record Copied(
+            String from,
+            String to,
+            int backups,
+            int segments,
+            int objects,
+            long bytes,
+            long rejected,
+            boolean current,
+            List<String> problems) {}
+
+    /// Returns the command that copies a cluster's backups from one store to another.
+    public static String command(String cluster, StoreAddress from, StoreAddress to) {
+        var target =
+                to.arguments().stream()
+                        .map(word ->
+                                switch (word) {
+                                    case "--store" -> "--to";
+                                    case "--s3-profile" -> "--to-profile";
+                                    default -> word.replaceFirst("^--s3-", "--to-s3-");
+                                });
+        return "quorate backup copy -c " + cluster + ShellText.arguments(from.arguments()) + ShellText.arguments(target.toList());
+    }
+
+    /// Copies for a user, and creates the target if it is a directory.
+    ///
+    /// @param given empty for the secondary store in the spec
+    public Copied copy(Optional<StoreAddress> given, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var _ = scope.requireTrust();
+        var secondary = scope.secondary();
+        var to = given.or(() -> secondary).orElseThrow(() ->
+                usage("cluster %s has no backup.secondary in its spec".formatted(scope.name())));
+        if (to instanceof StoreAddress.Directory) {
+            Stores.openOrCreate(to, StoreSettings.DEFAULT).close();
+        }
+        try (var _ = progress.resumable()) {
+            return copy(to, new HashMap<>(), () -> {}, progress);
+        }
+    }
+
+    /// @param rejected see [RepositoryCopy.Context]
+    /// @param before checked before each write
+    public Copied copy(
+            StoreAddress to,
+            Map<StoredObject, String> rejected,
+            SnapshotUploader.Gate before,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (to.identity().equals(scope.address().identity())) {
+            throw usage("the source and the target are both " + to);
+        }
+        var trusted = scope.requireTrust();
+        var signer = Optional.<SigningKey>empty();
+        if (scope.cluster().isPresent()) {
+            signer = Optional.of(scope.cluster().get().pki().signer()).filter(own -> trusted.accepts(own.verifyingKey()));
+        }
+        try (var target = open(to);
+                var transfer = progress.transfer()) {
+            requireReachable(target, to);
+            var done =
+                    new RepositoryCopy(scope.store(), target, scope.name(), trusted)
+                            .run(new RepositoryCopy.Context(signer, scope.highWatermark(), rejected, scope.scratch(), before, transfer, clock));
+            var problems = new ArrayList<String>();
+            if (done.rejected() > 0) {
+                problems.add(
+                        "skipped %s in %s that failed verification: %s"
+                                .formatted(Text.count(done.rejected(), "object"), scope.address(), String.join("; ", done.examples())));
+            }
+            done.missing().ifPresent(what ->
+                    problems.add("%s is missing or corrupt in %s".formatted(what, scope.address())));
+            if (done.unexplainedStart()) {
+                transfer.note(
+                        "note:  without the signing key, the copy cannot record that older segments had been pruned; backup verify may report them as missing");
+            }
+            return new Copied(
+                    scope.address().toString(), to.toString(), done.backups(), done.segments(), done.objects(), done.bytes(), done.rejected(), done.missing().isEmpty(), problems);
+        }
+    }
+
+    private BackupStore open(StoreAddress to) throws IOException {
+        return scope.cluster().isPresent()
+                ? ClusterStore.open(scope.stateDirectory(), scope.cluster().get(), Optional.of(to)).store()
+                : Stores.open(to);
+    }
+
+    /// Replaces the store's remedy, which names the options of the source.
+    private void requireReachable(BackupStore target, StoreAddress to) throws IOException {
+        try (var objects = target.list(new RepositoryLayout(scope.name()).successions())) {
+            var _ = objects.findFirst();
+        } catch (OperatorException failed) {
+            throw new OperatorException(
+                    failed.failure(),
+                    failed.code(),
+                    "cannot copy to %s: %s".formatted(to, failed.problem()),
+                    "Nothing was copied.",
+                    "quorate backup list -c %s%s  # tests access to the target"
+                            .formatted(scope.name(), ShellText.arguments(to.arguments())),
+                    failed);
+        }
+    }
+
+    private static OperatorException usage(String problem) {
+        return new OperatorException(
+                Failure.BAD_INPUT,
+                ErrorCode.USAGE,
+                problem,
+                "Nothing was copied.",
+                "name another store with --to file:///DIR or --to s3://BUCKET/PREFIX");
+    }
+}

@@ -1,0 +1,82 @@
+package dev.quorate.cli.backup;
+
+import dev.quorate.Text;
+import dev.quorate.app.backup.CopyService;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.value.StoreAddress;
+import java.io.IOException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Copies a repository to another store.
+@Command(
+        name = "copy",
+        description = {
+            "Copy a cluster's backups and archive to another store",
+            "Copies only objects that the target lacks and that pass verification. Deletes nothing, needs no identity, and resumes when it is run again. Exits with code 3 if objects were skipped."
+        },
+        footer = {
+            "  quorate backup copy -c prod --to file:///mnt/offsite",
+            "  quorate backup copy -c prod --to s3://etcd-dr --to-profile dr"
+        })
+public final class BackupCopyCommand extends RepositoryCommand {
+    @Option(names = "--to", paramLabel = "ADDRESS", description = "Target: file:///DIR or s3://BUCKET/PREFIX (default: the secondary store in the spec).")
+    private @Nullable String to;
+
+    @Option(names = "--to-profile", paramLabel = "NAME", description = "AWS profile for --to.")
+    private @Nullable String profile;
+
+    @Option(names = "--to-s3-endpoint", paramLabel = "URL", description = "S3 server for --to.")
+    private @Nullable String endpoint;
+
+    @Option(names = "--to-s3-region", paramLabel = "REGION", description = "S3 region for --to.")
+    private @Nullable String region;
+
+    @Option(names = "--to-s3-path-style", description = "Use path-style S3 URLs for --to.")
+    private boolean pathStyle;
+
+    @Option(names = "--to-s3-ca", paramLabel = "FILE", description = "CA certificates for --to.")
+    private @Nullable String ca;
+
+    @Option(names = "--to-s3-kms-key-id", paramLabel = "KEY", description = "KMS key for --to.")
+    private @Nullable String kmsKeyId;
+
+    @Option(names = "--to-s3-storage-class", paramLabel = "CLASS", description = "Storage class for --to.")
+    private @Nullable String storageClass;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var target = target();
+        try (var scope = openForReading()) {
+            var copied = new CopyService(scope, app().clock()).copy(target, terminal());
+            terminal().print(copied, output.format, this::print);
+            copied.problems().forEach(problem -> terminal().note("warning: " + problem));
+            if (copied.problems().isEmpty()) {
+                return ExitCode.DONE;
+            }
+            suggest("quorate backup verify -c %s --all".formatted(scope.name()));
+            return ExitCode.WARNINGS;
+        }
+    }
+
+    private Optional<StoreAddress> target() {
+        var options =
+                StoreAddress.Options.parse(Optional.ofNullable(endpoint), Optional.ofNullable(region), pathStyle, Optional.ofNullable(ca))
+                        .with(Optional.ofNullable(profile), Optional.ofNullable(kmsKeyId), Optional.ofNullable(storageClass));
+        if (!options.equals(StoreAddress.Options.NONE) && (to == null || !to.startsWith("s3:"))) {
+            throw usageError("--to-profile and --to-s3-* options require --to s3://BUCKET/PREFIX");
+        }
+        return Optional.ofNullable(to).map(text -> StoreAddress.parse(text, options));
+    }
+
+    private void print(CopyService.Copied copied) {
+        terminal()
+                .data(
+                        copied.objects() == 0
+                                ? "Nothing to copy to " + copied.to()
+                                : "Copied %s and %s to %s (%s, %s)"
+                                        .formatted(Text.count(copied.backups(), "backup"), Text.count(copied.segments(), "segment"), copied.to(), Text.count(copied.objects(), "object"), Text.size(copied.bytes())));
+    }
+}
