@@ -163,6 +163,14 @@ groups:
           summary: "The backup store of {{ $labels.cluster }} is unreachable."
           description: "Run: quorate backup list -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+      - alert: QuorateSecondaryBehind
+        expr: quorate_secondary_lag_seconds > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The secondary store of {{ $labels.cluster }} is more than 10 minutes behind."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-secondary-store-is-behind"
       - alert: QuorateClockSkew
         expr: abs(quorate_clock_skew_seconds) > 2
         for: 10m

@@ -316,6 +316,21 @@ tests:
               summary: "The backup store of bad is unreachable."
               description: "Run: quorate backup list -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+  - name: QuorateSecondaryBehind
+    interval: 1m
+    input_series:
+      - {series: 'quorate_secondary_lag_seconds{cluster="bad"}', values: 601+60x20}
+      - {series: 'quorate_secondary_lag_seconds{cluster="good"}', values: 900 960 20x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateSecondaryBehind, exp_alerts: []}
+      - eval_time: 5m
+        alertname: QuorateSecondaryBehind
+        exp_alerts:
+          - exp_labels: {cluster: bad, severity: warning}
+            exp_annotations:
+              summary: "The secondary store of bad is more than 10 minutes behind."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-secondary-store-is-behind"
   - name: QuorateClockSkew
     interval: 1m
     input_series:

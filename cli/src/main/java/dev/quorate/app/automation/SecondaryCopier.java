@@ -52,7 +52,7 @@ public final class SecondaryCopier {
         try {
             if (!automation.stateAvailable()
                     || automation.directory().spec(state).backup().secondary().isEmpty()
-                    || state.record().state() != State.ACTIVE) {
+                    || !Set.of(State.ACTIVE, State.RESTORING).contains(state.record().state())) {
                 return;
             }
             try (var cluster = automation.open(state)) {

@@ -176,7 +176,8 @@ public record BackupScope(
                 keys);
     }
 
-    public String name() {
+    public VerifyingKey requireTrust() { return trustedKey.orElseThrow(); } // TEMP
+ public String name() {
         return repository.cluster();
     }
 

@@ -1,6 +1,6 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -42,7 +42,7 @@ record RunbookCommands(RunbookFacts facts) {
     /// Builds the commands to restore on a machine that does not know the cluster.
     List<String> elsewhere() {
         var store =
-                facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
+                facts.backups().store().map(StoreAddress::arguments).orElse(facts.storeArguments());
         var trust = List.of("--trust", facts.fingerprint());
         return List.of(
                 line(cluster("backup list"), List.of(store)),
@@ -53,7 +53,7 @@ record RunbookCommands(RunbookFacts facts) {
     /// Builds the command that recovers the state from the escrow, on any machine.
     String recoverManager() {
         var store =
-                facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
+                facts.backups().store().map(StoreAddress::arguments).orElse(facts.storeArguments());
         return line(
                 cluster("dr recover-manager"),
                 List.of(store, List.of("--identity", RECOVERY, "--trust", facts.fingerprint())));
@@ -75,7 +75,7 @@ record RunbookCommands(RunbookFacts facts) {
     /// Builds the command that restores the latest point to a file, on any machine.
     String toFile(String verb) {
         var store =
-                facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
+                facts.backups().store().map(StoreAddress::arguments).orElse(facts.storeArguments());
         return line(
                 "quorate restore %s -c %s --latest --to-file %s"
                         .formatted(verb, name(), OwnerProcedure.SNAPSHOT),
