@@ -1,6 +1,5 @@
 package dev.quorate.cli;
 
-import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.admin.DaemonCommand;
 import dev.quorate.cli.admin.DaemonInstallCommand;
 import dev.quorate.cli.admin.DaemonNotifyTestCommand;
@@ -17,6 +16,7 @@ import dev.quorate.cli.admin.UiCommand;
 import dev.quorate.cli.backup.ArchiveCommand;
 import dev.quorate.cli.backup.ArchiveStatusCommand;
 import dev.quorate.cli.backup.BackupCommand;
+import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
 import dev.quorate.cli.backup.BackupFindCommand;
 import dev.quorate.cli.backup.BackupHoldCommand;
@@ -301,7 +301,7 @@ final class Commands {
                 new Verb("show", BackupShowCommand::new),
                 new Verb("verify", BackupVerifyCommand::new),
                 new Verb("copy", BackupCopyCommand::new),
-new Verb("export", BackupExportCommand::new),
+                new Verb("export", BackupExportCommand::new),
                 new Verb("import", BackupImportCommand::new),
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),

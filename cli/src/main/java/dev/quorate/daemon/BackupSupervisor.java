@@ -1,8 +1,8 @@
 package dev.quorate.daemon;
 
-import dev.quorate.app.automation.SecondaryCopier;
 import dev.quorate.app.activity.ActivityRecorder;
 import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.automation.SecondaryCopier;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
@@ -75,7 +75,12 @@ final class BackupSupervisor implements AutoCloseable {
                                         "backup-results",
                                         name,
                                         ActivityRecorder.INTERVAL,
-                                        automation.backupResults(cluster)::record)), Worker.periodic("secondary", name, SecondaryCopier.INTERVAL, new SecondaryCopier(automation, cluster)::run)));
+                                        automation.backupResults(cluster)::record)),
+                        Worker.periodic(
+                                "secondary",
+                                name,
+                                SecondaryCopier.INTERVAL,
+                                new SecondaryCopier(automation, cluster)::run)));
         archive(name, cluster, activity);
         schedules.add(cluster);
     }
@@ -138,10 +143,11 @@ final class BackupSupervisor implements AutoCloseable {
                         .toList();
         workers.forEach(Worker::stop);
         // Not awaited: the secondary store may hang, and the next copy resumes.
-        monitors.map(Monitoring::secondary).ifPresent(copy -> {
-            copy.stop();
-            copy.thread().interrupt();
-        });
+        monitors.map(Monitoring::secondary)
+                .ifPresent(copy -> {
+                    copy.stop();
+                    copy.thread().interrupt();
+                });
         for (var worker : workers) {
             worker.await(STOP_TIMEOUT);
         }

@@ -113,7 +113,8 @@ class ScheduledBackupsIT {
                                                 "quorate_member_alarm",
                                                 "quorate_auto_repair_blocked",
                                                 "quorate_notifications_queued",
-                                                "quorate_secondary_lag_seconds", "quorate_clock_skew_seconds")
+                                                "quorate_secondary_lag_seconds",
+                                                "quorate_clock_skew_seconds")
                                         .contains(name))
                         .collect(Collectors.toSet());
         assertThat(documented).hasSizeGreaterThan(50);

@@ -1,16 +1,14 @@
 package dev.quorate.tests.schedules;
 
-import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.Text;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Base64;
-import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
@@ -30,7 +28,9 @@ final class SecondaryBench {
         Duration most;
         try (var server = S3Server.start(Files.createDirectory(root.resolve("s3")))) {
             server.createBucket("bench");
-            var cluster = SecondaryCluster.create(quorate, SecondaryCluster.bucket("bench", server.endpoint()));
+            var cluster =
+                    SecondaryCluster.create(
+                            quorate, SecondaryCluster.bucket("bench", server.endpoint()));
             cluster.scheduled().startDaemon();
             cluster.scheduled().awaitArchived("first");
             cluster.awaitCopy();
@@ -40,7 +40,9 @@ final class SecondaryBench {
             fill(cluster, mebibytes);
             cluster.run("backup now -c prod").expect(0);
             most = largestLag(cluster);
-            System.out.printf("after %d MiB of changes and a snapshot of them: largest lag %s (goal %s)%n", mebibytes, Text.seconds(most), Text.duration(GOAL));
+            System.out.printf(
+                    "after %d MiB of changes and a snapshot of them: largest lag %s (goal %s)%n",
+                    mebibytes, Text.seconds(most), Text.duration(GOAL));
             most = most.compareTo(steady) > 0 ? most : steady;
         } finally {
             quorate.remove();

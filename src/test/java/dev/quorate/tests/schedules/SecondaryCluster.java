@@ -4,6 +4,11 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
+
+import org.awaitility.Awaitility;
+
+import tools.jackson.databind.JsonNode;
+
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -11,8 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
-import org.awaitility.Awaitility;
-import tools.jackson.databind.JsonNode;
 
 /// Runs the single-member cluster `prod`, whose spec names a secondary store.
 record SecondaryCluster(ScheduledCluster scheduled) {
@@ -28,7 +31,8 @@ record SecondaryCluster(ScheduledCluster scheduled) {
 
     /// Returns the section for a bucket that only the AWS profile `dr` can use.
     static String bucket(String name, URI endpoint) {
-        return "{store: 's3://%s', s3: {endpoint: '%s', pathStyle: true, profile: dr}}".formatted(name, endpoint);
+        return "{store: 's3://%s', s3: {endpoint: '%s', pathStyle: true, profile: dr}}"
+                .formatted(name, endpoint);
     }
 
     /// Writes the profile `dr`, and returns variables whose own keys the server rejects.
@@ -38,7 +42,13 @@ record SecondaryCluster(ScheduledCluster scheduled) {
                         directory.resolve("aws-config"),
                         "[profile dr]\nregion = us-east-1\naws_access_key_id = %s\naws_secret_access_key = %s\n"
                                 .formatted(S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY));
-        return Map.of("AWS_CONFIG_FILE", config.toString(), "AWS_ACCESS_KEY_ID", "primary", "AWS_SECRET_ACCESS_KEY", "primary");
+        return Map.of(
+                "AWS_CONFIG_FILE",
+                config.toString(),
+                "AWS_ACCESS_KEY_ID",
+                "primary",
+                "AWS_SECRET_ACCESS_KEY",
+                "primary");
     }
 
     Path spec() {
@@ -46,7 +56,9 @@ record SecondaryCluster(ScheduledCluster scheduled) {
     }
 
     void addToBackup(String line) throws IOException {
-        Files.writeString(spec(), Files.readString(spec()).replace("  backup:\n", "  backup:\n    " + line + "\n"));
+        Files.writeString(
+                spec(),
+                Files.readString(spec()).replace("  backup:\n", "  backup:\n    " + line + "\n"));
     }
 
     CommandRun run(String command) {
@@ -67,8 +79,11 @@ record SecondaryCluster(ScheduledCluster scheduled) {
         Awaitility.await("a complete copy")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(500))
-                .until(this::secondary, status ->
-                        status.path("currentAsOf").isString()
-                                && Instant.parse(status.path("currentAsOf").asString()).isAfter(now));
+                .until(
+                        this::secondary,
+                        status ->
+                                status.path("currentAsOf").isString()
+                                        && Instant.parse(status.path("currentAsOf").asString())
+                                                .isAfter(now));
     }
 }

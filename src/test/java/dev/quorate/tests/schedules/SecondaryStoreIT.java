@@ -1,28 +1,32 @@
 package dev.quorate.tests.schedules;
 
 import static dev.quorate.tests.schedules.SecondaryCluster.DEADLINE;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.nio.charset.StandardCharsets;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import tools.jackson.databind.json.JsonMapper;
+
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.json.JsonMapper;
 
 /// Tests `backup copy`, the daemon's copy to a secondary store, and a change of store.
 class SecondaryStoreIT {
@@ -36,7 +40,8 @@ class SecondaryStoreIT {
     }
 
     private SecondaryCluster create() throws Exception {
-        return SecondaryCluster.create(quorate, "{store: 'file://%s'}".formatted(root.resolve("second")));
+        return SecondaryCluster.create(
+                quorate, "{store: 'file://%s'}".formatted(root.resolve("second")));
     }
 
     private String fingerprint() throws IOException {
@@ -49,7 +54,8 @@ class SecondaryStoreIT {
     }
 
     private static void awaitStatus(SecondaryCluster cluster, String text) {
-        await().atMost(DEADLINE).pollInterval(Duration.ofMillis(500))
+        await().atMost(DEADLINE)
+                .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> assertThat(cluster.scheduled().status().out()).contains(text));
     }
 
@@ -57,25 +63,46 @@ class SecondaryStoreIT {
     void newMachineRecoversFromSecondaryAfterPrimaryIsLost() throws Exception {
         var cluster = create();
         var identity = cluster.scheduled().encrypt(root);
-        var recipient = Pattern.compile("age1\\w+").matcher(Files.readString(identity)).results().findFirst().orElseThrow().group();
+        var recipient =
+                Pattern.compile("age1\\w+")
+                        .matcher(Files.readString(identity))
+                        .results()
+                        .findFirst()
+                        .orElseThrow()
+                        .group();
         cluster.addToBackup("escrow: {recipients: [%s]}".formatted(recipient));
         var port = Ports.free();
         var daemon = cluster.scheduled().startDaemon(port);
-        await().atMost(DEADLINE).until(() -> cluster.scheduled().status().json().path("protection").path("lastSnapshotId").isString());
+        await().atMost(DEADLINE)
+                .until(() ->
+                        cluster.scheduled()
+                                .status()
+                                .json()
+                                .path("protection")
+                                .path("lastSnapshotId")
+                                .isString());
         cluster.scheduled().awaitArchived("after-the-snapshot");
 
         cluster.awaitCopy();
 
-        assertThat(cluster.run("cluster status prod").out()).containsPattern("Secondary +file://\\S+/second/prod;\\s+\\S+\\s+behind").doesNotContain("secondary store");
+        assertThat(cluster.run("cluster status prod").out())
+                .containsPattern("Secondary +file://\\S+/second/prod;\\s+\\S+\\s+behind")
+                .doesNotContain("secondary store");
         assertThat(ScheduledCluster.metrics(port)).contains("quorate_secondary_lag_seconds");
         daemon.kill();
         var keys = " --trust %s --identity %s".formatted(fingerprint(), identity);
         DurableFiles.deleteTree(quorate.home().resolve("store"));
         var machine = root.resolve("machine");
         var file = root.resolve("restored.db");
-        SecondaryCluster.run(machine, "restore run -c prod --latest --yes --to-file " + file + there + keys).expect(0);
-        assertThat(Files.readString(file, StandardCharsets.ISO_8859_1)).contains("after-the-snapshot");
-        var recovered = SecondaryCluster.run(machine, "dr recover-manager --dry-run" + there + keys).expect(0);
+        SecondaryCluster.run(
+                        machine,
+                        "restore run -c prod --latest --yes --to-file " + file + there + keys)
+                .expect(0);
+        assertThat(Files.readString(file, StandardCharsets.ISO_8859_1))
+                .contains("after-the-snapshot");
+        var recovered =
+                SecondaryCluster.run(machine, "dr recover-manager --dry-run" + there + keys)
+                        .expect(0);
         assertThat(recovered.err() + recovered.out()).contains("- backup.secondary.store");
     }
 
@@ -86,9 +113,12 @@ class SecondaryStoreIT {
         server.createBucket("secondary");
         try (var proxy = FaultyProxy.inFrontOf(server.endpoint())) {
             proxy.setBehavior(_ -> new FaultyProxy.Action.Hang());
-            var cluster = SecondaryCluster.create(quorate, SecondaryCluster.bucket("secondary", proxy.endpoint()));
+            var cluster =
+                    SecondaryCluster.create(
+                            quorate, SecondaryCluster.bucket("secondary", proxy.endpoint()));
             var environment = new ArrayList<>(List.of("env"));
-            SecondaryCluster.credentials(root).forEach((name, value) -> environment.add(name + "=" + value));
+            SecondaryCluster.credentials(root)
+                    .forEach((name, value) -> environment.add(name + "=" + value));
             var daemon = quorate.startThrough(environment, "daemon", "run", "--listen", "off");
             await().atMost(DEADLINE).until(() -> !proxy.requests().isEmpty());
 
@@ -100,12 +130,16 @@ class SecondaryStoreIT {
             assertThat(cluster.scheduled().record("secondary.json")).doesNotExist();
             proxy.setBehavior(_ -> new FaultyProxy.Action.Answer(403, "AccessDenied"));
             awaitStatus(cluster, "SecondaryFailing");
-            assertThat(cluster.scheduled().status().out()).contains("cannot copy to s3://secondary", "quorate backup copy -c prod");
+            assertThat(cluster.scheduled().status().out())
+                    .contains("cannot copy to s3://secondary", "quorate backup copy -c prod");
 
             proxy.setBehavior(FaultyProxy.Action.Forward::new);
             cluster.awaitCopy();
             assertThat(cluster.scheduled().status().out()).doesNotContain("SecondaryFailing");
-            assertThat(proxy.requests()).anyMatch(request -> request.method().equals("PUT") && request.target().contains(id.split("-", -1)[0]));
+            assertThat(proxy.requests())
+                    .anyMatch(request ->
+                            request.method().equals("PUT")
+                                    && request.target().contains(id.split("-", -1)[0]));
 
             proxy.setBehavior(_ -> new FaultyProxy.Action.Hang());
             proxy.clearRequests();
@@ -114,8 +148,12 @@ class SecondaryStoreIT {
             assertThat(daemon.await().expect(0).err()).doesNotContain("did not stop in time");
 
             proxy.setBehavior(FaultyProxy.Action.Forward::new);
-            var copy = "backup copy -c prod --to s3://secondary/manual --to-profile dr --to-s3-path-style --to-s3-endpoint " + proxy.endpoint();
-            assertThat(quorate.startThrough(environment, copy.split(" ")).await().expect(0).out()).startsWith("Copied ");
+            var copy =
+                    "backup copy -c prod --to s3://secondary/manual --to-profile dr"
+                            + " --to-s3-path-style --to-s3-endpoint "
+                            + proxy.endpoint();
+            assertThat(quorate.startThrough(environment, copy.split(" ")).await().expect(0).out())
+                    .startsWith("Copied ");
         }
     }
 
@@ -133,7 +171,9 @@ class SecondaryStoreIT {
         var drill = "backup schedule run drill -c prod";
 
         assertThat(cluster.run(drill).expect(0).out()).contains("passed", "(secondary store)");
-        assertThat(cluster.run(drill).expect(0).out()).contains("passed").doesNotContain("secondary");
+        assertThat(cluster.run(drill).expect(0).out())
+                .contains("passed")
+                .doesNotContain("secondary");
         assertThat(cluster.run("dr status -c prod -o json").json().path("items")).hasSize(2);
 
         try (var files = Files.walk(root.resolve("second"))) {
@@ -144,7 +184,8 @@ class SecondaryStoreIT {
         }
         assertThat(cluster.run(drill).exitCode()).isNotZero();
         cluster.run(drill).expect(0);
-        assertThat(cluster.scheduled().status().out()).contains("secondary store, drill", "quorate dr drill -c prod" + there);
+        assertThat(cluster.scheduled().status().out())
+                .contains("secondary store, drill", "quorate dr drill -c prod" + there);
     }
 
     @Test
@@ -152,9 +193,15 @@ class SecondaryStoreIT {
     void daemonPrunesSecondaryExceptForHeldBackups() throws Exception {
         var cluster = create();
         var file = root.resolve("snapshot.db");
-        cluster.run("backup export %s -c prod --to-file %s".formatted(backUp(cluster), file)).expect(0);
+        cluster.run("backup export %s -c prod --to-file %s".formatted(backUp(cluster), file))
+                .expect(0);
         // Retention removes an imported backup as soon as it is no longer held.
-        var imported = cluster.run("backup import %s -c prod -o json".formatted(file)).expect(0).json().path("id").asString();
+        var imported =
+                cluster.run("backup import %s -c prod -o json".formatted(file))
+                        .expect(0)
+                        .json()
+                        .path("id")
+                        .asString();
         cluster.run("backup copy -c prod").expect(0);
         try (var files = Files.walk(quorate.home().resolve("store"))) {
             for (var hold : files.filter(each -> each.endsWith("hold.json")).toList()) {
@@ -163,13 +210,21 @@ class SecondaryStoreIT {
         }
         cluster.scheduled().startDaemon();
         cluster.awaitCopy();
-        assertThat(cluster.run("backup prune -c prod --dry-run -o json" + there).expect(0).json().path("removed")).isEmpty();
+        assertThat(
+                        cluster.run("backup prune -c prod --dry-run -o json" + there)
+                                .expect(0)
+                                .json()
+                                .path("removed"))
+                .isEmpty();
 
         cluster.run("backup release %s -c prod --yes".formatted(imported)).expect(0);
         cluster.run("backup schedule run retention -c prod --wait").expect(0);
 
-        await().atMost(DEADLINE).pollInterval(Duration.ofMillis(500))
-                .untilAsserted(() -> assertThat(cluster.run("backup list -c prod" + there).expect(0).out()).doesNotContain(imported));
+        await().atMost(DEADLINE)
+                .pollInterval(Duration.ofMillis(500))
+                .untilAsserted(() ->
+                        assertThat(cluster.run("backup list -c prod" + there).expect(0).out())
+                                .doesNotContain(imported));
     }
 
     @Test
@@ -178,14 +233,24 @@ class SecondaryStoreIT {
         var cluster = new SecondaryCluster(ScheduledCluster.create(quorate, "prod", "0 0 29 2 *"));
         var id = backUp(cluster);
         var old = "--store file://" + quorate.home().resolve("store");
-        var spec = Files.writeString(root.resolve("moved.yaml"), Files.readString(cluster.spec()).replace("  backup:\n", "  backup:\n    store: file://%s\n".formatted(root.resolve("second"))));
+        var spec =
+                Files.writeString(
+                        root.resolve("moved.yaml"),
+                        Files.readString(cluster.spec())
+                                .replace(
+                                        "  backup:\n",
+                                        "  backup:\n    store: file://%s\n"
+                                                .formatted(root.resolve("second"))));
         var copy = "backup copy -c prod %s --to file://%s".formatted(old, root.resolve("second"));
 
-        assertThat(cluster.run("cluster plan prod -f " + spec).expect(0).err()).contains("older backups stay behind", "quorate " + copy + "\n");
+        assertThat(cluster.run("cluster plan prod -f " + spec).expect(0).err())
+                .contains("older backups stay behind", "quorate " + copy + "\n");
         cluster.run("cluster apply -c prod --confirm prod -f " + spec).expect(0);
-        assertThat(cluster.run("restore plan -c prod --latest").err()).contains("another store has backups", old);
+        assertThat(cluster.run("restore plan -c prod --latest").err())
+                .contains("another store has backups", old);
         var _ = backUp(cluster);
-        assertThat(cluster.run("restore plan -c prod --to-time now-1h").err()).contains("does not cover that time", old);
+        assertThat(cluster.run("restore plan -c prod --to-time now-1h").err())
+                .contains("does not cover that time", old);
 
         assertThat(cluster.run(copy).expect(0).out()).startsWith("Copied 1 backup and 0 segments");
         cluster.run("restore plan -c prod --to-snapshot " + id).expect(0);
@@ -204,15 +269,18 @@ class SecondaryStoreIT {
         var copy = "backup copy -c prod --store %s --to file://%s".formatted(source, target);
 
         SecondaryCluster.run(machine, copy).expectRefusal(12, "--trust FINGERPRINT");
-        SecondaryCluster.run(machine, copy + " --trust SHA256:wrong").expectRefusal(12, "--trust FINGERPRINT");
+        SecondaryCluster.run(machine, copy + " --trust SHA256:wrong")
+                .expectRefusal(12, "--trust FINGERPRINT");
         assertThat(target).doesNotExist();
-        cluster.run("backup copy -c prod --to " + source).expectRefusal(2, "the source and the target are both");
+        cluster.run("backup copy -c prod --to " + source)
+                .expectRefusal(2, "the source and the target are both");
         cluster.run("backup copy -c prod --to-profile dr").expectRefusal(2, "require --to");
 
         var trusted = copy + " --trust " + fingerprint();
         SecondaryCluster.run(machine, trusted).expect(0);
         assertThat(cluster.run("backup list -c prod --store file://" + target).out()).contains(id);
         Files.writeString(quorate.home().resolve("store/prod/lineages/planted.json"), "{}");
-        assertThat(SecondaryCluster.run(machine, trusted).expect(3).err()).contains("skipped 1 object", "planted.json");
+        assertThat(SecondaryCluster.run(machine, trusted).expect(3).err())
+                .contains("skipped 1 object", "planted.json");
     }
 }

@@ -10,6 +10,7 @@ import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
@@ -78,7 +79,9 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
             for (var id : gone) {
                 pruned =
                         new PrunedBackups(
-                                pruned.takenAt.isAfter(id.takenAt()) ? pruned.takenAt : id.takenAt(),
+                                pruned.takenAt.isAfter(id.takenAt())
+                                        ? pruned.takenAt
+                                        : id.takenAt(),
                                 Math.max(pruned.revision, id.revision()),
                                 pruned.kept);
             }
@@ -89,14 +92,20 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
                             .filter(id -> !gone.contains(id))
                             .map(BackupId::toString)
                             .distinct()
-                            .sorted().collect(Collectors.joining(" "));
+                            .sorted()
+                            .collect(Collectors.joining(" "));
             var fields =
                     Map.of(
-                            "format", 1,
-                            "lineage", lineage.text(),
-                            "takenAt", pruned.takenAt.toString(),
-                            "revision", pruned.revision,
-                            "kept", kept);
+                            "format",
+                            1,
+                            "lineage",
+                            lineage.text(),
+                            "takenAt",
+                            pruned.takenAt.toString(),
+                            "revision",
+                            pruned.revision,
+                            "kept",
+                            kept);
             store.put(
                     layout.pruned(lineage),
                     ObjectSource.of(SignedJson.write(fields, key)),

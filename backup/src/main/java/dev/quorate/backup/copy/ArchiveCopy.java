@@ -1,10 +1,10 @@
 package dev.quorate.backup.copy;
 
 import com.google.common.io.ByteStreams;
+
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RepositoryLayout.SegmentLocation;
-import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.StoredInput;
@@ -18,6 +18,9 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.io.ContentDigest;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -25,7 +28,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Copies the segments and gap records of a repository. Segments are compared by name, so a run
 /// reads few footers however long the archive is.
@@ -56,14 +58,17 @@ final class ArchiveCopy {
     void run() throws IOException, InterruptedException {
         for (var key : pass.keys(layout.gaps())) {
             var fields = pass.inTarget(new ObjectKey(key)).map(CopyPass.Document::fields);
-            if (fields.isPresent() && fields.get().optionalString("reason").equals(Optional.of(Gap.RETENTION))) {
+            if (fields.isPresent()
+                    && fields.get().optionalString("reason").equals(Optional.of(Gap.RETENTION))) {
                 var gap = Gap.read(fields.get());
                 targetPruned.merge(gap.lineage(), gap.last(), Math::max);
             }
         }
         for (var key : pass.keys(layout.log())) {
             RepositoryLayout.parseSegmentKey(new ObjectKey(key), layout.log())
-                    .ifPresent(at -> earlier.computeIfAbsent(at.lineage(), _ -> new ArrayList<>()).add(at.name()));
+                    .ifPresent(at ->
+                            earlier.computeIfAbsent(at.lineage(), _ -> new ArrayList<>())
+                                    .add(at.name()));
         }
         pass.each(layout.gaps(), object -> gap(object.key()));
         pass.each(
@@ -78,7 +83,8 @@ final class ArchiveCopy {
 
     /// Returns whether the target's archive extends to a revision, or retention has removed it.
     boolean reaches(LineageId lineage, long revision) {
-        return Math.max(end(lineage, Long.MAX_VALUE), sourcePruned.getOrDefault(lineage, 0L)) >= revision;
+        return Math.max(end(lineage, Long.MAX_VALUE), sourcePruned.getOrDefault(lineage, 0L))
+                >= revision;
     }
 
     boolean unexplainedStart() {
@@ -119,7 +125,8 @@ final class ArchiveCopy {
             if (name.first() <= place.name().first() && name.last() >= place.name().last()) {
                 var key = layout.segment(place.lineage(), name);
                 if (!authentic.containsKey(key)) {
-                    authentic.put(key, inTarget(new SegmentLocation(place.lineage(), name)).isPresent());
+                    authentic.put(
+                            key, inTarget(new SegmentLocation(place.lineage(), name)).isPresent());
                 }
                 if (authentic.getOrDefault(key, false)) {
                     return true;
@@ -170,7 +177,9 @@ final class ArchiveCopy {
                             ? RepositoryLayout.parseSegmentKey(new ObjectKey(key), layout.log())
                             : Optional.<SegmentLocation>empty();
             if (place.isPresent()
-                    && inTarget(place.get()).filter(at -> at.after().equals(segment.before())).isPresent()) {
+                    && inTarget(place.get())
+                            .filter(at -> at.after().equals(segment.before()))
+                            .isPresent()) {
                 return true;
             }
         }
@@ -195,24 +204,35 @@ final class ArchiveCopy {
     private void explainStart(Segment segment) throws IOException, InterruptedException {
         long pruned = sourcePruned.getOrDefault(segment.lineage(), 0L);
         long first = end(segment.lineage(), segment.first()) + 1;
-        if (pruned < first || pruned < segment.first() - 1 || (first > 1 && first >= segment.first())) {
+        if (pruned < first
+                || pruned < segment.first() - 1
+                || (first > 1 && first >= segment.first())) {
             return;
         }
         if (context.signer().isEmpty()) {
             unexplainedStart = true;
             return;
         }
-        var gap = new Gap(segment.lineage(), first, pruned, Gap.PREVIOUS_STORE, context.clock().instant());
+        var gap =
+                new Gap(
+                        segment.lineage(),
+                        first,
+                        pruned,
+                        Gap.PREVIOUS_STORE,
+                        context.clock().instant());
         if (!pass.has(layout.gap(gap))) {
             var bytes = SignedJson.write(gap.fields(), context.signer().get());
-            pass.write(layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes).fields(), bytes));
+            pass.write(
+                    layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes).fields(), bytes));
         }
     }
 
     private Optional<Segment> inTarget(SegmentLocation place) throws IOException {
         var found = pass.target.find(layout.segment(place.lineage(), place.name()));
         try {
-            return found.isEmpty() ? Optional.empty() : Optional.of(footer(pass.target, found.get(), place));
+            return found.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(footer(pass.target, found.get(), place));
         } catch (SegmentException invalid) {
             return Optional.empty();
         }

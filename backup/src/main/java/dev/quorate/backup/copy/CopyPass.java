@@ -1,6 +1,7 @@
 package dev.quorate.backup.copy;
 
 import com.google.common.io.ByteStreams;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -20,6 +21,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -70,7 +72,7 @@ final class CopyPass {
         this.layout = new RepositoryLayout(copy.cluster());
         this.trusted = copy.trusted();
         this.context = context;
-        }
+    }
 
     void listTarget() throws IOException {
         try (var listed = target.list(layout.cluster() + "/")) {
@@ -129,8 +131,11 @@ final class CopyPass {
         } catch (NoSuchFileException _) {
             // It was pruned or merged after it was listed.
         } catch (DocumentException | SegmentException | UnreadableException invalid) {
-            var problem = Text.shortened(Text.printable(object.key() + ": " + invalid.getMessage()), EXAMPLE_LENGTH_MAX);
-reject(problem);
+            var problem =
+                    Text.shortened(
+                            Text.printable(object.key() + ": " + invalid.getMessage()),
+                            EXAMPLE_LENGTH_MAX);
+            reject(problem);
             if (!(invalid instanceof UnreadableException)
                     && context.rejected().size() < REMEMBERED_MAX) {
                 context.rejected().put(object, problem);
@@ -186,7 +191,9 @@ reject(problem);
     void write(ObjectKey key, ContentDigest expected, InputStream content)
             throws IOException, InterruptedException {
         context.before().pass();
-        var in = new DigestingInput(ByteStreams.limit(content, expected.bytes() + 1), context.listener());
+        var in =
+                new DigestingInput(
+                        ByteStreams.limit(content, expected.bytes() + 1), context.listener());
         target.put(
                 key,
                 out -> {

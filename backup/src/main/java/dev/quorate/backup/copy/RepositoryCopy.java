@@ -27,6 +27,7 @@ import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
+
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.InstantSource;
@@ -97,7 +98,9 @@ public record RepositoryCopy(
                                 pass.keys(layout.snapshots()).stream()
                                         .noneMatch(key ->
                                                 key.endsWith(
-                                                        id.folder() + "/" + RepositoryLayout.MANIFEST)))
+                                                        id.folder()
+                                                                + "/"
+                                                                + RepositoryLayout.MANIFEST)))
                         .map(id -> "backup " + id);
         var revision =
                 context.expected()
@@ -143,7 +146,8 @@ public record RepositoryCopy(
         var manifest = ClusterManifest.read(document.bytes()).manifest();
         CopyPass.requireName(manifest.cluster().equals(cluster));
         var stored = pass.inTarget(key);
-        if (stored.isEmpty() || manifest.updatedAt().isAfter(stored.get().fields().time("updatedAt"))) {
+        if (stored.isEmpty()
+                || manifest.updatedAt().isAfter(stored.get().fields().time("updatedAt"))) {
             pass.write(key, document);
         }
     }
@@ -211,7 +215,8 @@ public record RepositoryCopy(
             if (complete) {
                 pass.write(key, hold);
             } else {
-                // Even if the target has pruned it, which may have happened before the hold arrived.
+                // Even if the target has pruned it, which may have happened before the hold
+                // arrived.
                 backup(pass, place, Optional.of(hold), context);
             }
         } else if (place.name().equals(RepositoryLayout.MANIFEST) && !complete) {
@@ -240,7 +245,9 @@ public record RepositoryCopy(
             try (var in = StoredInput.open(source, data, 0)) {
                 pass.write(data, manifest.stored(), in);
             } catch (NoSuchFileException gone) {
-                throw source.find(key).isEmpty() ? gone : new DocumentException("the data is missing", gone);
+                throw source.find(key).isEmpty()
+                        ? gone
+                        : new DocumentException("the data is missing", gone);
             }
         }
         if (hold.isPresent()) {
@@ -269,7 +276,8 @@ public record RepositoryCopy(
         if (place != null
                 && place.name().matches("(hashkv|restored|corrupt)-.*")
                 && pass.has(layout.manifest(place.lineage(), place.id()))
-                && pass.keys(layout.verifications(place.lineage(), place.id()) + "corrupt-").isEmpty()) {
+                && pass.keys(layout.verifications(place.lineage(), place.id()) + "corrupt-")
+                        .isEmpty()) {
             var document = pass.read(key);
             var record = VerificationRecord.read(document.fields());
             CopyPass.requireName(layout.verification(record).equals(key));

@@ -174,12 +174,25 @@ public final class Escrow {
         }
         store.put(layout.escrow(), ObjectSource.of(bytes.toByteArray()), PutCondition.ALWAYS);
         var encrypted = sha256(bytes.toByteArray());
-        var position = Map.of("format", 1, "sequence", sequence, "createdAt", "" + record.createdAt(), "writtenAt", "" + now, "sha256", encrypted, "bytes", bytes.size());
+        var position =
+                Map.of(
+                        "format",
+                        1,
+                        "sequence",
+                        sequence,
+                        "createdAt",
+                        "" + record.createdAt(),
+                        "writtenAt",
+                        "" + now,
+                        "sha256",
+                        encrypted,
+                        "bytes",
+                        bytes.size());
         store.put(
                 layout.escrowSequence(),
                 ObjectSource.of(SignedJson.write(position, key)),
                 PutCondition.ALWAYS);
-        
+
         if (!storedDigest().equals(Optional.of(encrypted))) {
             return Optional.of("escrow.age failed the read-back check after upload");
         }

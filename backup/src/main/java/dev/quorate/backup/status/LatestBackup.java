@@ -39,7 +39,9 @@ public record LatestBackup(
         long tookMillis,
         long storedBytes,
         String location,
-        String store, List<String> options, String level,
+        String store,
+        List<String> options,
+        String level,
         boolean suspect,
         Optional<LatestBackup> before,
         List<LatestBackup> elsewhere) {
@@ -50,7 +52,7 @@ public record LatestBackup(
 
     public LatestBackup {
         options = List.copyOf(options);
-elsewhere = List.copyOf(elsewhere);
+        elsewhere = List.copyOf(elsewhere);
     }
 
     /// @param folder the backup's folder, relative to the store address
@@ -77,7 +79,9 @@ elsewhere = List.copyOf(elsewhere);
                         took.toMillis(),
                         manifest.stored().bytes(),
                         store + "/" + folder,
-                        store.identity(), store.arguments(), verification
+                        store.identity(),
+                        store.arguments(),
+                        verification
                                 .map(VerificationRecord::level)
                                 .orElse(VerificationLevel.STRUCTURE)
                                 .text(),
@@ -104,7 +108,10 @@ elsewhere = List.copyOf(elsewhere);
                 takenAt,
                 tookMillis,
                 storedBytes,
-                location, store, options, level,
+                location,
+                store,
+                options,
+                level,
                 suspect,
                 Optional.empty(),
                 List.of());
@@ -120,8 +127,12 @@ elsewhere = List.copyOf(elsewhere);
     }
 
     /// Returns the last backup that this manager uploaded to any other store.
-    public static Optional<LatestBackup> outside(StoredClusterState state, StoreAddress address) throws IOException {
-        return read(state).stream().flatMap(LatestBackup::ofAllStores).filter(backup -> !backup.isIn(address)).findFirst();
+    public static Optional<LatestBackup> outside(StoredClusterState state, StoreAddress address)
+            throws IOException {
+        return read(state).stream()
+                .flatMap(LatestBackup::ofAllStores)
+                .filter(backup -> !backup.isIn(address))
+                .findFirst();
     }
 
     /// Returns when the upload finished.

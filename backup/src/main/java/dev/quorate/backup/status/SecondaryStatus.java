@@ -4,6 +4,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
+
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
@@ -34,7 +35,8 @@ public record SecondaryStatus(
                     .orElse(new Drills(1, store.identity(), false, ""));
         }
 
-        public void record(StoredClusterState state, boolean secondary, String result) throws IOException {
+        public void record(StoredClusterState state, boolean secondary, String result)
+                throws IOException {
             file(state).write(new Drills(format, store, secondary, secondary ? result : problem));
         }
 
@@ -44,16 +46,20 @@ public record SecondaryStatus(
     }
 
     /// Returns the initial status if nothing is recorded for this store.
-    public static SecondaryStatus read(StoredClusterState state, StoreAddress store) throws IOException {
+    public static SecondaryStatus read(StoredClusterState state, StoreAddress store)
+            throws IOException {
         return file(state)
                 .readIfValid()
                 .filter(status -> status.store.equals(store.identity()))
-                .orElse(new SecondaryStatus(1, store.identity(), Optional.empty(), "", Instant.EPOCH, ""));
+                .orElse(
+                        new SecondaryStatus(
+                                1, store.identity(), Optional.empty(), "", Instant.EPOCH, ""));
     }
 
     /// @param complete when the copy started, if it is complete
     public SecondaryStatus copied(Optional<Instant> complete, String result) {
-        return new SecondaryStatus(format, store, complete.or(() -> currentAsOf), result, prunedAt, pruneProblem);
+        return new SecondaryStatus(
+                format, store, complete.or(() -> currentAsOf), result, prunedAt, pruneProblem);
     }
 
     public SecondaryStatus pruned(Instant start, String result) {

@@ -3,6 +3,7 @@ package dev.quorate.backup.copy;
 import static dev.quorate.backup.log.segment.Segments.NOON;
 import static dev.quorate.backup.log.segment.StoredCluster.LINEAGE;
 import static dev.quorate.backup.repository.GoldenBackup.CLUSTER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -45,6 +46,12 @@ import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -60,10 +67,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the copy between two directories, also while an attacker writes to the source. All
 /// snapshots have revision 142, and revision r is timestamped r seconds after noon.
@@ -81,7 +84,9 @@ class RepositoryCopyTest {
     @BeforeEach
     void store() throws Exception {
         source = new StoredCluster(root);
-        target = Stores.openOrCreate(new StoreAddress.Directory(root.resolve("copy")), StoreSettings.DEFAULT);
+        target =
+                Stores.openOrCreate(
+                        new StoreAddress.Directory(root.resolve("copy")), StoreSettings.DEFAULT);
         base = source.snapshot(NOON.plusSeconds(1000));
         segments = source.segments(source.start(base.revision() - 20), 4);
     }
@@ -100,9 +105,18 @@ class RepositoryCopyTest {
         return copy(from, to, source.key);
     }
 
-    private RepositoryCopy.Result copy(BackupStore from, BackupStore to, SigningKey key) throws Exception {
+    private RepositoryCopy.Result copy(BackupStore from, BackupStore to, SigningKey key)
+            throws Exception {
         return new RepositoryCopy(from, to, CLUSTER, key.verifyingKey())
-                .run(new RepositoryCopy.Context(Optional.of(key), expected, rejected, ScratchDirectory.at(root.resolve("scratch")), () -> {}, TransferListener.none(), InstantSource.system()));
+                .run(
+                        new RepositoryCopy.Context(
+                                Optional.of(key),
+                                expected,
+                                rejected,
+                                ScratchDirectory.at(root.resolve("scratch")),
+                                () -> {},
+                                TransferListener.none(),
+                                InstantSource.system()));
     }
 
     /// Returns the digest of each object.
@@ -151,7 +165,8 @@ class RepositoryCopyTest {
     }
 
     private void verifyTarget() throws Exception {
-        assertThat(source.verify(target, HighWatermark.NONE, Optional.empty(), 100).problems()).isEmpty();
+        assertThat(source.verify(target, HighWatermark.NONE, Optional.empty(), 100).problems())
+                .isEmpty();
     }
 
     private LocalSegment segment(LogPosition start, int revisions) throws Exception {
@@ -161,7 +176,15 @@ class RepositoryCopyTest {
     }
 
     private void clusterManifest(String spec, int second) throws Exception {
-        var manifest = new ClusterManifest(CLUSTER, "uid", LINEAGE, spec, List.of(), Map.of(), NOON.plusSeconds(second));
+        var manifest =
+                new ClusterManifest(
+                        CLUSTER,
+                        "uid",
+                        LINEAGE,
+                        spec,
+                        List.of(),
+                        Map.of(),
+                        NOON.plusSeconds(second));
         plant(LAYOUT.clusterManifest(), SignedJson.write(manifest.fields(), source.key));
     }
 
@@ -169,17 +192,39 @@ class RepositoryCopyTest {
         var bytes = content.getBytes(StandardCharsets.UTF_8);
         var digest = ContentDigest.of(new ByteArrayInputStream(bytes));
         plant(LAYOUT.escrow(), bytes);
-        var fields = Map.of("format", 1, "sequence", sequence, "createdAt", "" + NOON, "writtenAt", "" + NOON.plusSeconds(second), "sha256", digest.sha256(), "bytes", digest.bytes());
+        var fields =
+                Map.of(
+                        "format",
+                        1,
+                        "sequence",
+                        sequence,
+                        "createdAt",
+                        "" + NOON,
+                        "writtenAt",
+                        "" + NOON.plusSeconds(second),
+                        "sha256",
+                        digest.sha256(),
+                        "bytes",
+                        digest.bytes());
         plant(LAYOUT.escrowSequence(), SignedJson.write(fields, source.key));
     }
 
-    private void record(BackupRepository in, Manifest of, VerificationLevel level, boolean sampled, int second) throws Exception {
+    private void record(
+            BackupRepository in, Manifest of, VerificationLevel level, boolean sampled, int second)
+            throws Exception {
         in.record(
                 new VerificationRecord(
-                        of.id(), LINEAGE, of.stored(), level,
+                        of.id(),
+                        LINEAGE,
+                        of.stored(),
+                        level,
                         Optional.of("differs").filter(_ -> level == VerificationLevel.CORRUPT),
-                        Optional.<VerificationEvidence>of(new VerificationEvidence.Sampled(List.of(new MemberId(1)), of.revision(), 1, NOON)).filter(_ -> sampled),
-                        "test", NOON.plusSeconds(second)),
+                        Optional.<VerificationEvidence>of(
+                                        new VerificationEvidence.Sampled(
+                                                List.of(new MemberId(1)), of.revision(), 1, NOON))
+                                .filter(_ -> sampled),
+                        "test",
+                        NOON.plusSeconds(second)),
                 source.key);
     }
 
@@ -198,7 +243,8 @@ class RepositoryCopyTest {
                 var _ = copy(source.store, new CrashingStore(target, crashes));
                 done = true;
             } catch (CrashingStore.Crash _) {
-                assertThat(backups().catalog().backups()).allMatch(at -> at.complete() && at.held());
+                assertThat(backups().catalog().backups())
+                        .allMatch(at -> at.complete() && at.held());
             }
             assertThat(copy().rejected()).isZero();
             assertThat(content(target)).isEqualTo(content(source.store));
@@ -215,30 +261,51 @@ class RepositoryCopyTest {
         var forged = source.snapshot(NOON.plusSeconds(2000), attacker);
         source.segments(segments.getLast().end(), 1, attacker);
         source.log.record(new Gap(LINEAGE, 1, 999, "forged", NOON), attacker);
-        plant(LAYOUT.clusterManifest(), SignedJson.write(GoldenBackup.clusterManifest("uid").fields(), attacker));
+        plant(
+                LAYOUT.clusterManifest(),
+                SignedJson.write(GoldenBackup.clusterManifest("uid").fields(), attacker));
         var manifest = Files.readAllBytes(source.file(base, "manifest.json"));
         // A manifest has a signed ID, like a hold, which would keep the backup forever.
         plant(LAYOUT.part(LINEAGE, base.id(), "hold.json"), manifest);
         plant(LAYOUT.manifest(LINEAGE, base.id()).text().replace("-0011", "-ff11"), manifest);
         plant(LAYOUT.lineage(LINEAGE), manifest);
-        plant(LAYOUT.verifications(LINEAGE, base.id()) + "hashkv-20260101T000000.000Z.json", manifest);
+        plant(
+                LAYOUT.verifications(LINEAGE, base.id()) + "hashkv-20260101T000000.000Z.json",
+                manifest);
         var first = source.file(segments.getFirst());
-        StoredCluster.copy(first, Path.of(first.toString().replaceAll("\\w{8}\\.qlog", "00000000.qlog")));
+        StoredCluster.copy(
+                first, Path.of(first.toString().replaceAll("\\w{8}\\.qlog", "00000000.qlog")));
         plant(CLUSTER + "/other/large", new byte[1 << 20]);
-        plant(LAYOUT.succession(source.key.verifyingKey()), SignedJson.write(Map.of("format", 1, "predecessors", List.of(source.key.verifyingKey().toBase64())), attacker));
+        plant(
+                LAYOUT.succession(source.key.verifyingKey()),
+                SignedJson.write(
+                        Map.of(
+                                "format",
+                                1,
+                                "predecessors",
+                                List.of(source.key.verifyingKey().toBase64())),
+                        attacker));
         // The signature does not cover white space.
-        plant(LAYOUT.manifest(LINEAGE, base.id()), (new String(manifest, StandardCharsets.UTF_8) + " ".repeat(500_000)).getBytes(StandardCharsets.UTF_8));
+        plant(
+                LAYOUT.manifest(LINEAGE, base.id()),
+                (new String(manifest, StandardCharsets.UTF_8) + " ".repeat(500_000))
+                        .getBytes(StandardCharsets.UTF_8));
 
         var result = copy();
 
-        assertThat(content(target)).isEqualTo(authentic).doesNotContainKey(LAYOUT.data(forged).text());
+        assertThat(content(target))
+                .isEqualTo(authentic)
+                .doesNotContainKey(LAYOUT.data(forged).text());
         assertThat(result.rejected()).isEqualTo(9);
     }
 
     @Test
     void keepsOnlyCountAndFewShortExamplesOfRejectedObjects() throws Exception {
         for (int i = 0; i < 1100; i++) {
-            plant(LAYOUT.gaps() + i, ("{\"%s\":1,\"%1$s\":1}".formatted("x".repeat(5000))).getBytes(StandardCharsets.UTF_8));
+            plant(
+                    LAYOUT.gaps() + i,
+                    ("{\"%s\":1,\"%1$s\":1}".formatted("x".repeat(5000)))
+                            .getBytes(StandardCharsets.UTF_8));
         }
 
         var result = copy();
@@ -270,7 +337,10 @@ class RepositoryCopyTest {
 
         expected = new HighWatermark(Optional.of(newest.id()), Optional.empty());
         var first = copy();
-        expected = new HighWatermark(Optional.of(base.id()), Optional.of(new HighWatermark.Archived(LINEAGE, last.last())));
+        expected =
+                new HighWatermark(
+                        Optional.of(base.id()),
+                        Optional.of(new HighWatermark.Archived(LINEAGE, last.last())));
         var second = copy(observed, target);
 
         assertThat(first.missing()).contains("backup " + newest.id());
@@ -318,7 +388,10 @@ class RepositoryCopyTest {
 
         escrow("third", 2, 3);
         plant(LAYOUT.escrow(), "first".getBytes(StandardCharsets.UTF_8));
-        assertThat(copy().examples()).singleElement().asString().contains("escrow.age does not match");
+        assertThat(copy().examples())
+                .singleElement()
+                .asString()
+                .contains("escrow.age does not match");
         assertThat(escrow).hasContent("second");
     }
 
@@ -336,7 +409,10 @@ class RepositoryCopyTest {
 
         assertThat(backups().catalog().backups())
                 .extracting(Backup::level)
-                .containsExactly(VerificationLevel.STRUCTURE, VerificationLevel.CORRUPT, VerificationLevel.CORRUPT);
+                .containsExactly(
+                        VerificationLevel.STRUCTURE,
+                        VerificationLevel.CORRUPT,
+                        VerificationLevel.CORRUPT);
     }
 
     @Test
@@ -350,7 +426,9 @@ class RepositoryCopyTest {
         var _ = copy();
 
         assertThat(pruned.backups()).hasSize(1);
-        assertThat(source.log.catalog().gaps()).extracting(Gap::reason).containsExactly(Gap.RETENTION);
+        assertThat(source.log.catalog().gaps())
+                .extracting(Gap::reason)
+                .containsExactly(Gap.RETENTION);
         assertThat(content(target)).isEqualTo(copied);
     }
 
@@ -361,7 +439,9 @@ class RepositoryCopyTest {
 
         var _ = copy();
 
-        assertThat(log().catalog().gaps()).extracting(Gap::reason).containsExactly(Gap.PREVIOUS_STORE);
+        assertThat(log().catalog().gaps())
+                .extracting(Gap::reason)
+                .containsExactly(Gap.PREVIOUS_STORE);
         assertThat(window()).isEqualTo(source.window());
         verifyTarget();
     }
@@ -402,7 +482,9 @@ class RepositoryCopyTest {
         var _ = cleaner.cleanUp(cleaner.cleanUp(Set.of()));
 
         assertThat(copy().objects()).isZero();
-        assertThat(log().catalog().segments()).extracting(LogCatalog.Entry::name).containsExactly(merged.name());
+        assertThat(log().catalog().segments())
+                .extracting(LogCatalog.Entry::name)
+                .containsExactly(merged.name());
     }
 
     @Test
@@ -415,13 +497,16 @@ class RepositoryCopyTest {
 
         var _ = copy();
 
-        assertThat(window().ranges()).singleElement().matches(range -> range.last() == three.last());
+        assertThat(window().ranges())
+                .singleElement()
+                .matches(range -> range.last() == three.last());
     }
 
     @Test
     void objectPlantedInTargetDoesNotStopSegments() throws Exception {
         var name = "%020d-%020d-00000000.qlog.zst".formatted(1, 9999);
-        StoredCluster.replace(root.resolve("copy").resolve(LAYOUT.log(LINEAGE) + name), new byte[100]);
+        StoredCluster.replace(
+                root.resolve("copy").resolve(LAYOUT.log(LINEAGE) + name), new byte[100]);
 
         assertThat(copy().segments()).isEqualTo(4);
     }
@@ -431,13 +516,15 @@ class RepositoryCopyTest {
         var faulty =
                 new ForwardingStore(target) {
                     @Override
-                    public PutResult put(ObjectKey key, ObjectSource content, PutCondition condition)
+                    public PutResult put(
+                            ObjectKey key, ObjectSource content, PutCondition condition)
                             throws IOException, InterruptedException {
                         return super.put(key, ObjectSource.of(new byte[1]), condition);
                     }
                 };
 
-        assertThatThrownBy(() -> copy(source.store, faulty)).hasMessageContaining("did not return the bytes");
+        assertThatThrownBy(() -> copy(source.store, faulty))
+                .hasMessageContaining("did not return the bytes");
         assertThat(content(target)).isEmpty();
     }
 

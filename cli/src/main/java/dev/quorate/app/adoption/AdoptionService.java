@@ -12,7 +12,6 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.doctor.ServerCheck;
 import dev.quorate.app.doctor.Servers;
@@ -319,9 +318,7 @@ public record AdoptionService(AppContext app) {
                             .formatted(address, spec.name()),
                     NOT_REGISTERED + " The existing backups are unchanged.",
                     "use another cluster name or store prefix, or continue these backups with cluster adopt and the fingerprint of their signing key\nquorate backup list -c %s%s  # the existing backups"
-                            .formatted(
-                                    spec.name(),
-                                    ShellText.arguments(address.arguments())),
+                            .formatted(spec.name(), ShellText.arguments(address.arguments())),
                     problem);
         }
     }

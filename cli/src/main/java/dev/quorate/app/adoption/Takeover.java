@@ -106,7 +106,8 @@ record Takeover(
         var given = requested.backup();
         return requested.withBackup(
                 new BackupSettings(
-                        given.store(), given.secondary().or(earlier::secondary),
+                        given.store(),
+                        given.secondary().or(earlier::secondary),
                         given.recipients().isEmpty() ? earlier.recipients() : given.recipients(),
                         given.escrow().isEmpty() ? earlier.escrow() : given.escrow(),
                         earlier.snapshots(),

@@ -17,6 +17,10 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.StoredClusterState;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -24,8 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Keeps the secondary store of one cluster current, and applies retention there. It takes none of
 /// the cluster's locks, so a store that hangs cannot delay a backup.
@@ -66,7 +68,10 @@ public final class SecondaryCopier {
                 }
             }
         } catch (OperatorException | IOException e) {
-            LOG.atDebug().addKeyValue("cluster", state.name()).setCause(e).log("cannot maintain the secondary store");
+            LOG.atDebug()
+                    .addKeyValue("cluster", state.name())
+                    .setCause(e)
+                    .log("cannot maintain the secondary store");
         }
     }
 
@@ -80,8 +85,13 @@ public final class SecondaryCopier {
         var status = SecondaryStatus.read(state, to);
         try (var cluster = automation.open(state);
                 var scope = BackupScope.openConfigured(automation.directory(), cluster)) {
-            var copied = new CopyService(scope, automation.clock()).copy(to, rejected, this::gate, ProgressListener.NONE);
-            save(status.copied(Optional.of(start).filter(_ -> copied.current()), String.join("; ", copied.problems())));
+            var copied =
+                    new CopyService(scope, automation.clock())
+                            .copy(to, rejected, this::gate, ProgressListener.NONE);
+            save(
+                    status.copied(
+                            Optional.of(start).filter(_ -> copied.current()),
+                            String.join("; ", copied.problems())));
             return true;
         } catch (IOException | RuntimeException failed) {
             save(status.copied(Optional.empty(), Errors.toOperatorException(failed).problem()));
@@ -90,27 +100,37 @@ public final class SecondaryCopier {
     }
 
     /// Prunes after each run of the retention schedule, so that pausing it covers both stores.
-    private void maintain(Cluster cluster, StoreAddress address) throws IOException, InterruptedException {
+    private void maintain(Cluster cluster, StoreAddress address)
+            throws IOException, InterruptedException {
         var now = automation.clock().instant();
         var status = SecondaryStatus.read(state, address);
         var prune =
                 new ScheduleRecords(state)
                         .schedule(JobType.RETENTION, cluster.spec())
                         .flatMap(schedule -> schedule.status().lastTried())
-                        .filter(tried -> status.prunedAt().isBefore(tried) || status.prunedAt().isAfter(now))
+                        .filter(tried ->
+                                status.prunedAt().isBefore(tried) || status.prunedAt().isAfter(now))
                         .isPresent();
         if (!prune && System.nanoTime() - cleanedNanos < MergedSegmentCleaner.EVERY.toNanos()) {
             return;
         }
         try (var store = ClusterStore.open(automation.directory(), cluster, Optional.of(address))) {
             if (prune) {
-                var _ = new Pruner(store.repository(), store.log(cluster), cluster.pki().signer(), ClusterStore.retention(cluster), automation.clock())
-                        .run(this::gate);
+                var _ =
+                        new Pruner(
+                                        store.repository(),
+                                        store.log(cluster),
+                                        cluster.pki().signer(),
+                                        ClusterStore.retention(cluster),
+                                        automation.clock())
+                                .run(this::gate);
                 save(status.pruned(now, ""));
             } else {
                 cleanedNanos = System.nanoTime();
                 rejected.clear();
-                redundant = new MergedSegmentCleaner(store.log(cluster), this::gate, state.scratch()).cleanUp(redundant);
+                redundant =
+                        new MergedSegmentCleaner(store.log(cluster), this::gate, state.scratch())
+                                .cleanUp(redundant);
             }
         } catch (IOException | RuntimeException failed) {
             if (!prune) {

@@ -155,9 +155,7 @@ public record BackupScope(
                 given.isPresent()
                         ? stateDirectory.clusters().isEmpty()
                                 ? "quorate backup list%s  # lists the clusters in the store"
-                                        .formatted(
-                                                ShellText.arguments(
-                                                        given.get().arguments()))
+                                        .formatted(ShellText.arguments(given.get().arguments()))
                                 : "pass the name of a top-level folder of the store with -c"
                         : "quorate cluster list\n"
                                 + "if the cluster exists only in a backup store, add --store"
@@ -176,8 +174,11 @@ public record BackupScope(
                 keys);
     }
 
-    public VerifyingKey requireTrust() { return trustedKey.orElseThrow(); } // TEMP
- public String name() {
+    public VerifyingKey requireTrust() {
+        return trustedKey.orElseThrow();
+    } // TEMP
+
+    public String name() {
         return repository.cluster();
     }
 

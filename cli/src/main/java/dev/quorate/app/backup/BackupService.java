@@ -1,11 +1,10 @@
 package dev.quorate.app.backup;
 
-import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.OperatorException;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
@@ -17,6 +16,7 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -174,11 +174,22 @@ public record BackupService(AppContext app, BackupScope scope) {
         var backup = scope.find(id);
         var held = scope.repository().release(backup.manifest());
         if (scope.secondary().isPresent() && scope.isConfiguredStore()) {
-            try (var secondary = ClusterStore.open(scope.stateDirectory(), cluster, scope.secondary())) {
+            try (var secondary =
+                    ClusterStore.open(scope.stateDirectory(), cluster, scope.secondary())) {
                 held |= secondary.repository().release(backup.manifest());
             } catch (OperatorException failed) {
-                throw failed.withUnchanged("The backup is released in the backup store, but not in the secondary store.")
-                        .withRemedy("quorate backup release %s -c %s%s".formatted(backup.id(), scope.name(), ShellText.arguments(scope.secondary().orElseThrow().arguments())));
+                throw failed.withUnchanged(
+                                "The backup is released in the backup store, but not in the"
+                                        + " secondary store.")
+                        .withRemedy(
+                                "quorate backup release %s -c %s%s"
+                                        .formatted(
+                                                backup.id(),
+                                                scope.name(),
+                                                ShellText.arguments(
+                                                        scope.secondary()
+                                                                .orElseThrow()
+                                                                .arguments())));
             }
         }
         return new HoldState(backup.id().toString(), false, held);

@@ -13,8 +13,6 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /// The open backup store of a cluster: the one in its spec, or the default store in the state

@@ -15,6 +15,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
+
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -51,7 +52,10 @@ public record CopyService(BackupScope scope, InstantSource clock) {
                                     case "--s3-profile" -> "--to-profile";
                                     default -> word.replaceFirst("^--s3-", "--to-s3-");
                                 });
-        return "quorate backup copy -c " + cluster + ShellText.arguments(from.arguments()) + ShellText.arguments(target.toList());
+        return "quorate backup copy -c "
+                + cluster
+                + ShellText.arguments(from.arguments())
+                + ShellText.arguments(target.toList());
     }
 
     /// Copies for a user, and creates the target if it is a directory.
@@ -61,8 +65,12 @@ public record CopyService(BackupScope scope, InstantSource clock) {
             throws IOException, InterruptedException {
         var _ = scope.requireTrust();
         var secondary = scope.secondary();
-        var to = given.or(() -> secondary).orElseThrow(() ->
-                usage("cluster %s has no backup.secondary in its spec".formatted(scope.name())));
+        var to =
+                given.or(() -> secondary)
+                        .orElseThrow(() ->
+                                usage(
+                                        "cluster %s has no backup.secondary in its spec"
+                                                .formatted(scope.name())));
         if (to instanceof StoreAddress.Directory) {
             Stores.openOrCreate(to, StoreSettings.DEFAULT).close();
         }
@@ -85,34 +93,60 @@ public record CopyService(BackupScope scope, InstantSource clock) {
         var trusted = scope.requireTrust();
         var signer = Optional.<SigningKey>empty();
         if (scope.cluster().isPresent()) {
-            signer = Optional.of(scope.cluster().get().pki().signer()).filter(own -> trusted.accepts(own.verifyingKey()));
+            signer =
+                    Optional.of(scope.cluster().get().pki().signer())
+                            .filter(own -> trusted.accepts(own.verifyingKey()));
         }
         try (var target = open(to);
                 var transfer = progress.transfer()) {
             requireReachable(target, to);
             var done =
                     new RepositoryCopy(scope.store(), target, scope.name(), trusted)
-                            .run(new RepositoryCopy.Context(signer, scope.highWatermark(), rejected, scope.scratch(), before, transfer, clock));
+                            .run(
+                                    new RepositoryCopy.Context(
+                                            signer,
+                                            scope.highWatermark(),
+                                            rejected,
+                                            scope.scratch(),
+                                            before,
+                                            transfer,
+                                            clock));
             var problems = new ArrayList<String>();
             if (done.rejected() > 0) {
                 problems.add(
                         "skipped %s in %s that failed verification: %s"
-                                .formatted(Text.count(done.rejected(), "object"), scope.address(), String.join("; ", done.examples())));
+                                .formatted(
+                                        Text.count(done.rejected(), "object"),
+                                        scope.address(),
+                                        String.join("; ", done.examples())));
             }
-            done.missing().ifPresent(what ->
-                    problems.add("%s is missing or corrupt in %s".formatted(what, scope.address())));
+            done.missing()
+                    .ifPresent(what ->
+                            problems.add(
+                                    "%s is missing or corrupt in %s"
+                                            .formatted(what, scope.address())));
             if (done.unexplainedStart()) {
                 transfer.note(
-                        "note:  without the signing key, the copy cannot record that older segments had been pruned; backup verify may report them as missing");
+                        "note:  without the signing key, the copy cannot record that older segments"
+                                + " had been pruned; backup verify may report them as missing");
             }
             return new Copied(
-                    scope.address().toString(), to.toString(), done.backups(), done.segments(), done.objects(), done.bytes(), done.rejected(), done.missing().isEmpty(), problems);
+                    scope.address().toString(),
+                    to.toString(),
+                    done.backups(),
+                    done.segments(),
+                    done.objects(),
+                    done.bytes(),
+                    done.rejected(),
+                    done.missing().isEmpty(),
+                    problems);
         }
     }
 
     private BackupStore open(StoreAddress to) throws IOException {
         return scope.cluster().isPresent()
-                ? ClusterStore.open(scope.stateDirectory(), scope.cluster().get(), Optional.of(to)).store()
+                ? ClusterStore.open(scope.stateDirectory(), scope.cluster().get(), Optional.of(to))
+                        .store()
                 : Stores.open(to);
     }
 

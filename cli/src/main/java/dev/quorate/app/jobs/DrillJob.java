@@ -1,8 +1,5 @@
 package dev.quorate.app.jobs;
 
-import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -11,6 +8,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
@@ -19,9 +17,11 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -149,7 +149,10 @@ final class DrillJob implements Job {
         }
         try {
             var outcome = runDrill(task, secondary);
-            return new Outcome(outcome.succeeded(), outcome.message() + " (secondary store)", outcome.remedy());
+            return new Outcome(
+                    outcome.succeeded(),
+                    outcome.message() + " (secondary store)",
+                    outcome.remedy());
         } catch (OperatorException failed) {
             if (!interrupted(failed) && failed.failure() != Failure.WRONG_KEY) {
                 // The retry uses the primary store, and its success must not hide this failure.
@@ -159,9 +162,12 @@ final class DrillJob implements Job {
         }
     }
 
-    private Outcome runDrill(Task task, Optional<StoreAddress> store) throws IOException, InterruptedException {
-        try (var scope = BackupScope.openForWriting(app, task.cluster().name(), store).withIdentities(identities)) {
-var finished =
+    private Outcome runDrill(Task task, Optional<StoreAddress> store)
+            throws IOException, InterruptedException {
+        try (var scope =
+                BackupScope.openForWriting(app, task.cluster().name(), store)
+                        .withIdentities(identities)) {
+            var finished =
                     task.interruptedAt().isPresent()
                             ? completedSince(scope, task.interruptedAt().get())
                             : Optional.<DrillRecord>empty();
@@ -195,7 +201,8 @@ var finished =
             if (store.isPresent()) {
                 // `dr status` reads the history there.
                 try (var primary = ClusterStore.open(app.stateDirectory(), task.cluster())) {
-                    DrillRecords.open(primary.store(), scope.name()).record(drill, task.cluster().pki().signer());
+                    DrillRecords.open(primary.store(), scope.name())
+                            .record(drill, task.cluster().pki().signer());
                 }
             }
             return outcome(drill, corruption.stream().findFirst());

@@ -1,7 +1,5 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
@@ -13,9 +11,11 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
@@ -122,9 +122,13 @@ public record DrillService(AppContext app, BackupScope scope) {
         var cluster = scope.cluster().orElseThrow();
         LatestDrill.write(cluster.state(), drill);
         var secondary = scope.secondary();
-        var there = secondary.map(StoreAddress::identity).equals(Optional.of(scope.address().identity()));
+        var there =
+                secondary
+                        .map(StoreAddress::identity)
+                        .equals(Optional.of(scope.address().identity()));
         if (secondary.isPresent()) {
-            SecondaryStatus.Drills.read(cluster.state(), secondary.get()).record(cluster.state(), there, drill.problem().orElse(""));
+            SecondaryStatus.Drills.read(cluster.state(), secondary.get())
+                    .record(cluster.state(), there, drill.problem().orElse(""));
         }
         DrillRecords.open(scope.store(), scope.name()).record(drill, cluster.pki().signer());
     }

@@ -1,11 +1,9 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.backup.status.LatestBackup;
-import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.Text;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.LineageManifest;
@@ -13,6 +11,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectKey;
@@ -21,6 +20,7 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
@@ -210,15 +210,30 @@ public final class RestoreSources implements SnapshotHistorySearch {
         return resolver().at(target, point.lineage(), start.revision(), explanation);
     }
 
-    private Resolution resolveOrNameOtherStore(RestoreTarget target) throws IOException, InterruptedException {
+    private Resolution resolveOrNameOtherStore(RestoreTarget target)
+            throws IOException, InterruptedException {
         try {
             var resolution = resolver().resolve(target);
-            return resolution instanceof Resolution.Unreachable missed && missed.failure() == Failure.TARGET_UNREACHABLE && missed.before().isEmpty()
-                    ? new Resolution.Unreachable(missed.failure(), missed.code(), missed.problem() + otherStore(), catalog, missed.before(), missed.after())
+            return resolution instanceof Resolution.Unreachable missed
+                            && missed.failure() == Failure.TARGET_UNREACHABLE
+                            && missed.before().isEmpty()
+                    ? new Resolution.Unreachable(
+                            missed.failure(),
+                            missed.code(),
+                            missed.problem() + otherStore(),
+                            catalog,
+                            missed.before(),
+                            missed.after())
                     : resolution;
         } catch (OperatorException failed) {
             throw failed.code() == ErrorCode.NO_BACKUP || failed.code() == ErrorCode.NO_SUCH_BACKUP
-                    ? new OperatorException(failed.failure(), failed.code(), failed.problem() + otherStore(), failed.unchanged(), failed.remedy(), failed)
+                    ? new OperatorException(
+                            failed.failure(),
+                            failed.code(),
+                            failed.problem() + otherStore(),
+                            failed.unchanged(),
+                            failed.remedy(),
+                            failed)
                     : failed;
         }
     }
@@ -228,7 +243,11 @@ public final class RestoreSources implements SnapshotHistorySearch {
         return !scope.isConfiguredStore()
                 ? ""
                 : LatestBackup.outside(scope.cluster().orElseThrow().state(), scope.address())
-                        .map(last -> "; another store has backups until %s: use%s".formatted(Text.time(last.takenAt()), ShellText.arguments(last.options())))
+                        .map(last ->
+                                "; another store has backups until %s: use%s"
+                                        .formatted(
+                                                Text.time(last.takenAt()),
+                                                ShellText.arguments(last.options())))
                         .orElse("");
     }
 

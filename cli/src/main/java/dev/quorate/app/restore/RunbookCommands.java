@@ -1,12 +1,12 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.HostPath;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.util.List;
 import java.util.stream.Collectors;

@@ -43,7 +43,9 @@ public record RecoveryStatus(
         Optional<RepositorySummary> summary,
         Optional<ArchiverHeartbeat> archiver,
         List<Schedule> schedules,
-        Optional<LatestDrill> drill, Optional<SecondaryReport> secondary, Instant now) {
+        Optional<LatestDrill> drill,
+        Optional<SecondaryReport> secondary,
+        Instant now) {
     /// The JSON form of the status.
     record Report(
             Optional<String> lastSnapshot,
@@ -60,7 +62,8 @@ public record RecoveryStatus(
             boolean objectiveMissed,
             Optional<Instant> windowStart,
             Optional<Instant> windowEnd,
-            List<MissingRange> gaps, Optional<SecondaryReport> secondary) {}
+            List<MissingRange> gaps,
+            Optional<SecondaryReport> secondary) {}
 
     record DrillReport(
             Instant at,
@@ -87,7 +90,8 @@ public record RecoveryStatus(
         var archiver = ArchiverHeartbeat.read(state);
         var end = clock.instant();
         var secondary = spec.backup().secondary();
-var read = new RecoveryStatus(
+        var read =
+                new RecoveryStatus(
                         spec,
                         state.record().createdAt(),
                         daemonRunning,
@@ -95,7 +99,13 @@ var read = new RecoveryStatus(
                         summary,
                         archiver,
                         new ScheduleRecords(state).schedules(spec),
-                        LatestDrill.read(state), secondary.isEmpty() ? Optional.empty() : Optional.of(SecondaryReport.of(state, secondary.get(), daemonRunning, start)), end);
+                        LatestDrill.read(state),
+                        secondary.isEmpty()
+                                ? Optional.empty()
+                                : Optional.of(
+                                        SecondaryReport.of(
+                                                state, secondary.get(), daemonRunning, start)),
+                        end);
         var now = read.storedUntil().filter(start::isBefore).orElse(start);
         return new RecoveryStatus(
                 spec,
@@ -105,7 +115,9 @@ var read = new RecoveryStatus(
                 summary,
                 archiver,
                 read.schedules,
-                read.drill, read.secondary, now);
+                read.drill,
+                read.secondary,
+                now);
     }
 
     /// Prefers the repository scan to the local record of the last backup if the scan is newer.
@@ -301,7 +313,8 @@ var read = new RecoveryStatus(
                                                 "archiving is failing: " + problem)
                                         .withRemedy(archiveStatus)));
         secondary.ifPresent(report -> conditions.addAll(report.conditions()));
-return conditions; }
+        return conditions;
+    }
 
     private List<Condition> failingJobs() {
         return schedules.stream()
@@ -354,6 +367,7 @@ return conditions; }
                 objectiveMissed(),
                 window().map(Window::start),
                 windowEnd(),
-                window().map(Window::gaps).orElse(List.of()), secondary);
+                window().map(Window::gaps).orElse(List.of()),
+                secondary);
     }
 }

@@ -82,7 +82,10 @@ public record DaemonInstaller(AppContext app) {
                 if (cluster.record().state() != State.DESTROYED) {
                     clusters.add(name);
                     usesS3 |=
-                            ClusterStore.address(app.stateDirectory(), cluster) instanceof StoreAddress.S3 || cluster.spec().backup().secondary().orElse(null) instanceof StoreAddress.S3;
+                            ClusterStore.address(app.stateDirectory(), cluster)
+                                            instanceof StoreAddress.S3
+                                    || cluster.spec().backup().secondary().orElse(null)
+                                            instanceof StoreAddress.S3;
                 }
             }
         }

@@ -4,25 +4,35 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.StoreAddress;
-import java.io.IOException;
-import java.util.Optional;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.util.Optional;
 
 /// Copies a repository to another store.
 @Command(
         name = "copy",
         description = {
             "Copy a cluster's backups and archive to another store",
-            "Copies only objects that the target lacks and that pass verification. Deletes nothing, needs no identity, and resumes when it is run again. Exits with code 3 if objects were skipped."
+            "Copies only objects that the target lacks and that pass verification. Deletes nothing,"
+                    + " needs no identity, and resumes when it is run again. Exits with code 3 if"
+                    + " objects were skipped."
         },
         footer = {
             "  quorate backup copy -c prod --to file:///mnt/offsite",
             "  quorate backup copy -c prod --to s3://etcd-dr --to-profile dr"
         })
 public final class BackupCopyCommand extends RepositoryCommand {
-    @Option(names = "--to", paramLabel = "ADDRESS", description = "Target: file:///DIR or s3://BUCKET/PREFIX (default: the secondary store in the spec).")
+    @Option(
+            names = "--to",
+            paramLabel = "ADDRESS",
+            description =
+                    "Target: file:///DIR or s3://BUCKET/PREFIX (default: the secondary store in the"
+                            + " spec).")
     private @Nullable String to;
 
     @Option(names = "--to-profile", paramLabel = "NAME", description = "AWS profile for --to.")
@@ -43,7 +53,10 @@ public final class BackupCopyCommand extends RepositoryCommand {
     @Option(names = "--to-s3-kms-key-id", paramLabel = "KEY", description = "KMS key for --to.")
     private @Nullable String kmsKeyId;
 
-    @Option(names = "--to-s3-storage-class", paramLabel = "CLASS", description = "Storage class for --to.")
+    @Option(
+            names = "--to-s3-storage-class",
+            paramLabel = "CLASS",
+            description = "Storage class for --to.")
     private @Nullable String storageClass;
 
     @Override
@@ -63,8 +76,15 @@ public final class BackupCopyCommand extends RepositoryCommand {
 
     private Optional<StoreAddress> target() {
         var options =
-                StoreAddress.Options.parse(Optional.ofNullable(endpoint), Optional.ofNullable(region), pathStyle, Optional.ofNullable(ca))
-                        .with(Optional.ofNullable(profile), Optional.ofNullable(kmsKeyId), Optional.ofNullable(storageClass));
+                StoreAddress.Options.parse(
+                                Optional.ofNullable(endpoint),
+                                Optional.ofNullable(region),
+                                pathStyle,
+                                Optional.ofNullable(ca))
+                        .with(
+                                Optional.ofNullable(profile),
+                                Optional.ofNullable(kmsKeyId),
+                                Optional.ofNullable(storageClass));
         if (!options.equals(StoreAddress.Options.NONE) && (to == null || !to.startsWith("s3:"))) {
             throw usageError("--to-profile and --to-s3-* options require --to s3://BUCKET/PREFIX");
         }
@@ -77,6 +97,11 @@ public final class BackupCopyCommand extends RepositoryCommand {
                         copied.objects() == 0
                                 ? "Nothing to copy to " + copied.to()
                                 : "Copied %s and %s to %s (%s, %s)"
-                                        .formatted(Text.count(copied.backups(), "backup"), Text.count(copied.segments(), "segment"), copied.to(), Text.count(copied.objects(), "object"), Text.size(copied.bytes())));
+                                        .formatted(
+                                                Text.count(copied.backups(), "backup"),
+                                                Text.count(copied.segments(), "segment"),
+                                                copied.to(),
+                                                Text.count(copied.objects(), "object"),
+                                                Text.size(copied.bytes())));
     }
 }

@@ -58,8 +58,19 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         add(lines, "Quorum", quorum());
         add(lines, "Database", database());
         add(lines, "Backups", backups(status.backup(), recovery));
-        recovery.secondary().ifPresent(copy -> add(lines, "Secondary", "%s/%s; %s".formatted(copy.store(), status.name(), copy.currentAsOf().isPresent() ? Text.age(copy.lagSeconds()) + " behind" : "no complete copy yet")));
-add(lines, "Recovery", recovery(recovery));
+        recovery.secondary()
+                .ifPresent(copy ->
+                        add(
+                                lines,
+                                "Secondary",
+                                "%s/%s; %s"
+                                        .formatted(
+                                                copy.store(),
+                                                status.name(),
+                                                copy.currentAsOf().isPresent()
+                                                        ? Text.age(copy.lagSeconds()) + " behind"
+                                                        : "no complete copy yet")));
+        add(lines, "Recovery", recovery(recovery));
         archiving(recovery).ifPresent(text -> add(lines, "Archiving", text));
         if (wide) {
             add(

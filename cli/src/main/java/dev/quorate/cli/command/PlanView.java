@@ -1,17 +1,17 @@
 package dev.quorate.cli.command;
 
-import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.control.Cluster;
-import dev.quorate.app.backup.CopyService;
 import dev.quorate.Text;
+import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.DryRunResult;
 import dev.quorate.cli.output.Format;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
 import java.util.ArrayList;
@@ -52,7 +52,8 @@ public final class PlanView {
     }
 
     /// Prints the fields of a spec that change, if any.
-    public static void printChanges(Terminal terminal, Cluster cluster, ClusterSpec current, ClusterSpec desired) {
+    public static void printChanges(
+            Terminal terminal, Cluster cluster, ClusterSpec current, ClusterSpec desired) {
         var changes = SpecDiff.between(current, desired);
         if (!changes.isEmpty()) {
             terminal.note("Spec changes:");
@@ -61,7 +62,9 @@ public final class PlanView {
         var from = cluster.backupStore(current);
         var to = cluster.backupStore(desired);
         if (!from.identity().equals(to.identity())) {
-            terminal.note("note:  older backups stay behind in %s; copy them after the change".formatted(from));
+            terminal.note(
+                    "note:  older backups stay behind in %s; copy them after the change"
+                            .formatted(from));
             terminal.next(CopyService.command(cluster.name(), from, to));
         }
     }

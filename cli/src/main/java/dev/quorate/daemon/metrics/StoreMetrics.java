@@ -32,11 +32,14 @@ final class StoreMetrics {
                             "Size of the cluster's snapshots and archive in the backup store",
                             sample -> sample.stored().summary().map(RepositorySummary::storedBytes),
                             bytes -> bytes),
-                    gauge("quorate_secondary_lag_seconds",
- "Time since the secondary store last had everything in the backup store; absent without a secondary store",
- sample -> sample.stored().recovery().flatMap(RecoveryStatus::secondary),
- secondary -> secondary.lagSeconds().toMillis() / MILLISECONDS),
-gauge("quorate_recovery_window_start_timestamp_seconds",
+                    gauge(
+                            "quorate_secondary_lag_seconds",
+                            "Time since the secondary store last had everything in the backup"
+                                    + " store; absent without a secondary store",
+                            sample -> sample.stored().recovery().flatMap(RecoveryStatus::secondary),
+                            secondary -> secondary.lagSeconds().toMillis() / MILLISECONDS),
+                    gauge(
+                            "quorate_recovery_window_start_timestamp_seconds",
                             "Oldest point in time of the current recovery window",
                             sample -> window(sample).map(Window::start),
                             ClusterMetrics::seconds),

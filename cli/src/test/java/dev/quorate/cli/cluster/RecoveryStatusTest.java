@@ -104,7 +104,8 @@ class RecoveryStatusTest {
                             Optional.of(heartbeat),
                             List.of(),
                             Optional.empty(),
-                            Optional.empty(), now);
+                            Optional.empty(),
+                            now);
 
             assertThat(ResultJson.mapper().writeValueAsString(recovery))
                     .contains("\"archiving\":false");
@@ -183,7 +184,8 @@ class RecoveryStatusTest {
                             Optional.empty(),
                             List.of(),
                             Optional.empty(),
-                            Optional.empty(), now);
+                            Optional.empty(),
+                            now);
 
             assertThat(StatusView.recovery(recovery)).contains(", 2 gaps in the archive");
         }

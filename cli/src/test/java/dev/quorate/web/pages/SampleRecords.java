@@ -91,7 +91,8 @@ final class SampleRecords {
                         Optional.empty(),
                         List.of(),
                         Optional.of(drill),
-                        Optional.empty(), NOW);
+                        Optional.empty(),
+                        NOW);
         var status =
                 new ClusterStatus(
                         name,

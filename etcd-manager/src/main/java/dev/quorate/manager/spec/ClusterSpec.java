@@ -122,7 +122,9 @@ public record ClusterSpec(
     /// @param snapshots the snapshot schedule, if any
     /// @param archive continuous archiving, if enabled
     /// @param verification scheduled verification of stored backups, if enabled
-    public record BackupSettings(Optional<StoreAddress> store, Optional<StoreAddress> secondary,
+    public record BackupSettings(
+            Optional<StoreAddress> store,
+            Optional<StoreAddress> secondary,
             List<String> recipients,
             List<String> escrow,
             Optional<CronSchedule> snapshots,
@@ -145,7 +147,15 @@ public record ClusterSpec(
                 Optional<FlushSettings> archive,
                 RetentionSettings retention,
                 Optional<VerificationSettings> verification) {
-            this(store, Optional.empty(), recipients, List.of(), snapshots, archive, retention, verification);
+            this(
+                    store,
+                    Optional.empty(),
+                    recipients,
+                    List.of(),
+                    snapshots,
+                    archive,
+                    retention,
+                    verification);
         }
     }
 
@@ -274,7 +284,8 @@ public record ClusterSpec(
     public ClusterSpec withRecipients(List<String> wanted) {
         var updated =
                 new BackupSettings(
-backup.store(), backup.secondary(),
+                        backup.store(),
+                        backup.secondary(),
                         wanted,
                         backup.escrow(),
                         backup.snapshots(),
@@ -288,7 +299,8 @@ backup.store(), backup.secondary(),
     public ClusterSpec withEscrow(List<String> added) {
         var updated =
                 new BackupSettings(
-backup.store(), backup.secondary(),
+                        backup.store(),
+                        backup.secondary(),
                         backup.recipients(),
                         Stream.concat(backup.escrow().stream(), added.stream()).distinct().toList(),
                         backup.snapshots(),
@@ -301,7 +313,9 @@ backup.store(), backup.secondary(),
     public ClusterSpec withStore(StoreAddress wanted) {
         var updated =
                 new BackupSettings(
-                        Optional.of(wanted), backup.secondary(), backup.recipients(),
+                        Optional.of(wanted),
+                        backup.secondary(),
+                        backup.recipients(),
                         backup.escrow(),
                         backup.snapshots(),
                         backup.archive(),

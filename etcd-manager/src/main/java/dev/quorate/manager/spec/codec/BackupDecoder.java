@@ -63,7 +63,9 @@ public final class BackupDecoder {
                 section.flatMap(backup -> backup.section("retention", SectionSchema.RETENTION))
                         .map(BackupDecoder::retention);
         var store = section.flatMap(backup -> store(backup, SectionSchema.S3));
- return new BackupSettings(store, secondary(store),
+        return new BackupSettings(
+                store,
+                secondary(store),
                 recipients("encryption", SectionSchema.ENCRYPTION),
                 recipients("escrow", SectionSchema.ESCROW),
                 unlessDisabled(
@@ -114,15 +116,23 @@ public final class BackupDecoder {
     }
 
     private Optional<StoreAddress> secondary(Optional<StoreAddress> primary) {
-        var secondary = section.flatMap(backup -> backup.section("secondary", SectionSchema.SECONDARY)).filter(Section::enabled);
+        var secondary =
+                section.flatMap(backup -> backup.section("secondary", SectionSchema.SECONDARY))
+                        .filter(Section::enabled);
         if (secondary.isEmpty()) {
             return Optional.empty();
         }
         var store = store(secondary.get(), SectionSchema.SECONDARY_S3);
         if (!secondary.get().has("store") && !secondary.get().has("s3")) {
             secondary.get().refuse("store", "is required", "use s3://bucket/prefix");
-        } else if (store.isPresent() && store.map(StoreAddress::identity).equals(primary.map(StoreAddress::identity))) {
-            secondary.get().refuse("store", "is the same as backup.store", "use another bucket or directory");
+        } else if (store.isPresent()
+                && store.map(StoreAddress::identity).equals(primary.map(StoreAddress::identity))) {
+            secondary
+                    .get()
+                    .refuse(
+                            "store",
+                            "is the same as backup.store",
+                            "use another bucket or directory");
         }
         return store;
     }

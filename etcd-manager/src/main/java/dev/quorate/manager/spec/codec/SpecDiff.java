@@ -131,7 +131,7 @@ public final class SpecDiff {
             // The existing backups stay behind, so the recovery window starts again.
             case "backup.store", "backup.s3.endpoint" -> true;
             case "backup.secondary.store" -> now.secondary().isEmpty();
-case "backup.encryption.recipients" -> !now.recipients().containsAll(old.recipients());
+            case "backup.encryption.recipients" -> !now.recipients().containsAll(old.recipients());
             case "backup.escrow.recipients" -> !now.escrow().containsAll(old.escrow());
             case "backup.snapshots.enabled" -> now.snapshots().isEmpty();
             case "backup.archive.enabled" -> now.archive().isEmpty();

@@ -204,10 +204,11 @@ public final class SpecWriter {
     private void backup(BackupSettings backup) {
         open(1, "backup");
         backup.store().ifPresent(store -> store(2, store));
-        backup.secondary().ifPresent(store -> {
-            open(2, "secondary");
-            store(3, store);
-        });
+        backup.secondary()
+                .ifPresent(store -> {
+                    open(2, "secondary");
+                    store(3, store);
+                });
         feature("snapshots", backup.snapshots(), snapshots -> schedule(3, snapshots));
         feature(
                 "archive",
@@ -265,13 +266,19 @@ public final class SpecWriter {
             case StoreAddress.S3 s3 when s3.options().equals(StoreAddress.Options.NONE) -> {}
             case StoreAddress.S3 s3 -> {
                 open(depth, "s3");
-                s3.options().endpoint().ifPresent(uri -> field(depth + 1, "endpoint", uri.toString()));
+                s3.options()
+                        .endpoint()
+                        .ifPresent(uri -> field(depth + 1, "endpoint", uri.toString()));
                 s3.options().region().ifPresent(region -> field(depth + 1, "region", region));
                 literal(depth + 1, "pathStyle", Boolean.toString(s3.options().pathStyle()));
-                s3.options().caFile().ifPresent(file -> field(depth + 1, "caFile", file.toString()));
+                s3.options()
+                        .caFile()
+                        .ifPresent(file -> field(depth + 1, "caFile", file.toString()));
                 s3.options().profile().ifPresent(name -> field(depth + 1, "profile", name));
                 s3.options().kmsKeyId().ifPresent(id -> field(depth + 1, "kmsKeyId", id));
-                s3.options().storageClass().ifPresent(name -> field(depth + 1, "storageClass", name));
+                s3.options()
+                        .storageClass()
+                        .ifPresent(name -> field(depth + 1, "storageClass", name));
             }
         }
     }

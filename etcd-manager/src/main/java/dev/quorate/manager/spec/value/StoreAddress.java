@@ -1,11 +1,11 @@
 package dev.quorate.manager.spec.value;
 
-import java.util.ArrayList;
-import java.util.List;
 import dev.quorate.OperatorException;
 
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 

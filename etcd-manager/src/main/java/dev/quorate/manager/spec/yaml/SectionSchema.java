@@ -101,7 +101,9 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
             new SectionSchema(
                     "spec.backup",
                     List.of(
-                            "store", "s3", "secondary",
+                            "store",
+                            "s3",
+                            "secondary",
                             "snapshots",
                             "archive",
                             "encryption",
@@ -161,7 +163,8 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
     public static final SectionSchema SECONDARY =
             new SectionSchema("spec.backup.secondary", List.of("enabled", "store", "s3"), Map.of());
 
-    public static final SectionSchema SECONDARY_S3 = new SectionSchema("spec.backup.secondary.s3", S3.keys(), Map.of());
+    public static final SectionSchema SECONDARY_S3 =
+            new SectionSchema("spec.backup.secondary.s3", S3.keys(), Map.of());
 
     public static final SectionSchema RETENTION =
             new SectionSchema(
@@ -182,7 +185,10 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     TLS,
                     REPLACEMENT,
                     GRACE,
-                    BACKUP, S3, SECONDARY, SECONDARY_S3,
+                    BACKUP,
+                    S3,
+                    SECONDARY,
+                    SECONDARY_S3,
                     SNAPSHOTS,
                     ARCHIVE,
                     ENCRYPTION,
