@@ -187,6 +187,9 @@ class SpecWriterTest {
                             new BackupSettings(
                                     store(),
                                     random.nextBoolean()
+                                            ? Optional.empty()
+                                            : Optional.of(StoreAddress.parse("s3://second/a")),
+                                    random.nextBoolean()
                                             ? List.of()
                                             : List.of(RECIPIENT, RECIPIENT),
                                     random.nextBoolean() ? List.of() : List.of(RECIPIENT),
