@@ -163,6 +163,8 @@ class SecondaryStoreIT {
         var cluster = create();
         var id = backUp(cluster);
         cluster.scheduled().drills("0 0 29 2 *");
+        // An attacker cannot prevent drills with an object that the copy skips.
+        Files.writeString(quorate.home().resolve("store/prod/lineages/planted.json"), "{}");
         var daemon = cluster.scheduled().startDaemon();
         cluster.scheduled().awaitArchived("key");
         cluster.awaitCopy();
@@ -170,11 +172,18 @@ class SecondaryStoreIT {
         daemon.await().expect(0);
         var drill = "backup schedule run drill -c prod";
 
+        var status = cluster.scheduled().record("secondary.json");
+        var current = Files.readString(status);
+        Files.writeString(status, current.replaceAll("\"20\\d\\d-", "\"2001-"));
+        assertThat(cluster.run(drill).expect(0).out()).doesNotContain("secondary");
+        assertThat(cluster.scheduled().status().out()).contains("skipped 1 object");
+        Files.writeString(status, current);
+
         assertThat(cluster.run(drill).expect(0).out()).contains("passed", "(secondary store)");
         assertThat(cluster.run(drill).expect(0).out())
                 .contains("passed")
                 .doesNotContain("secondary");
-        assertThat(cluster.run("dr status -c prod -o json").json().path("items")).hasSize(2);
+        assertThat(cluster.run("dr status -c prod -o json").json().path("items")).hasSize(3);
 
         try (var files = Files.walk(root.resolve("second"))) {
             for (var data : files.filter(file -> file.endsWith("data.zst")).toList()) {

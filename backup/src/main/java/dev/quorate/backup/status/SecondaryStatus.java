@@ -1,5 +1,6 @@
 package dev.quorate.backup.status;
 
+import java.time.Duration;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
@@ -23,6 +24,9 @@ public record SecondaryStatus(
         String problem,
         Instant prunedAt,
         String pruneProblem) {
+    /// Long enough to copy a large snapshot.
+    public static final Duration LAG_MAX = Duration.ofMinutes(10);
+
     /// The record of drills, which another thread or process writes.
     ///
     /// @param last whether the last drill used the secondary store

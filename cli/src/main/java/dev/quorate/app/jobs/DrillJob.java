@@ -135,7 +135,8 @@ final class DrillJob implements Job {
         return new InterruptedException("the drill was interrupted");
     }
 
-    /// Drills the secondary store every other time, unless its copy is failing.
+    /// Drills the secondary store every other time, unless it is behind. Skipped objects do not
+    /// count, because an attacker could then prevent these drills with one object in the primary.
     private Outcome alternate(Task task) throws IOException, InterruptedException {
         var state = task.cluster().state();
         var secondary = task.cluster().spec().backup().secondary();
@@ -144,7 +145,8 @@ final class DrillJob implements Job {
         }
         var drills = SecondaryStatus.Drills.read(state, secondary.get());
         var copy = SecondaryStatus.read(state, secondary.get());
-        if (drills.last() || copy.currentAsOf().isEmpty() || !copy.problem().isEmpty()) {
+        var oldest = app.clock().instant().minus(SecondaryStatus.LAG_MAX);
+        if (drills.last() || copy.currentAsOf().filter(oldest::isBefore).isEmpty()) {
             return runDrill(task, Optional.empty());
         }
         try {

@@ -25,19 +25,16 @@ public record SecondaryReport(
         Optional<Instant> currentAsOf,
         Duration lagSeconds,
         @JsonIgnore List<Condition> conditions) {
-    /// Long enough to copy a large snapshot.
-    private static final Duration LAG_MAX = Duration.ofMinutes(10);
-
     static SecondaryReport of(
             StoredClusterState state, StoreAddress store, boolean daemon, Instant now)
             throws IOException {
         var status = SecondaryStatus.read(state, store);
         var lag = Duration.between(status.currentAsOf().orElse(state.record().createdAt()), now);
         var copy = status.problem();
-        if (copy.isEmpty() && daemon && lag.compareTo(LAG_MAX) > 0) {
+        if (copy.isEmpty() && daemon && lag.compareTo(SecondaryStatus.LAG_MAX) > 0) {
             copy =
                     status.currentAsOf().isPresent()
-                            ? "more than %s behind".formatted(Text.age(LAG_MAX))
+                            ? "more than %s behind".formatted(Text.age(SecondaryStatus.LAG_MAX))
                             : "the first copy is not complete";
         }
         var there = " -c " + state.name() + ShellText.arguments(store.arguments());
