@@ -244,7 +244,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
                 ? ""
                 : LatestBackup.outside(scope.cluster().orElseThrow().state(), scope.address())
                         .map(last ->
-                                "; another store has backups until %s: use%s"
+                                "; another store has backups (last snapshot %s): use%s"
                                         .formatted(
                                                 Text.time(last.takenAt()),
                                                 ShellText.arguments(last.options())))
