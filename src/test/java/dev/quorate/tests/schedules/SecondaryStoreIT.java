@@ -290,6 +290,6 @@ class SecondaryStoreIT {
         assertThat(cluster.run("backup list -c prod --store file://" + target).out()).contains(id);
         Files.writeString(quorate.home().resolve("store/prod/lineages/planted.json"), "{}");
         assertThat(SecondaryCluster.run(machine, trusted).expect(3).err())
-                .contains("skipped 1 object", "planted.json");
+                .contains("skipped 1 object", "planted.json", "verify -c prod --store %s --all --trust".formatted(source));
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.cli.output.ExitCode;
@@ -62,14 +63,15 @@ public final class BackupCopyCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var target = target();
-        try (var scope = openForReading()) {
+        try (var scope = openTrusted()) {
             var copied = new CopyService(scope, app().clock()).copy(target, terminal());
             terminal().print(copied, output.format, this::print);
             copied.problems().forEach(problem -> terminal().note("warning: " + problem));
             if (copied.problems().isEmpty()) {
                 return ExitCode.DONE;
             }
-            suggest("quorate backup verify -c %s --all".formatted(scope.name()));
+            var source = scope.isConfiguredStore() ? "" : ShellText.arguments(scope.address().arguments());
+            suggest("quorate backup verify -c %s%s --all".formatted(scope.name(), source));
             return ExitCode.WARNINGS;
         }
     }
