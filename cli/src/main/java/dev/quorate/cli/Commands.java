@@ -15,6 +15,7 @@ import dev.quorate.cli.admin.StateMigrateCommand;
 import dev.quorate.cli.admin.UiCommand;
 import dev.quorate.cli.backup.ArchiveCommand;
 import dev.quorate.cli.backup.ArchiveStatusCommand;
+import dev.quorate.cli.backup.BackupAcceptLossCommand;
 import dev.quorate.cli.backup.BackupCommand;
 import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
@@ -306,6 +307,7 @@ final class Commands {
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),
                 new Verb("release", BackupReleaseCommand::new),
+                new Verb("accept-loss", BackupAcceptLossCommand::new),
                 new Verb("window", BackupWindowCommand::new),
                 new Verb("log", BackupLogCommand::new),
                 new Verb("find", BackupFindCommand::new),

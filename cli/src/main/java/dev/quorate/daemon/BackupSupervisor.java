@@ -29,6 +29,8 @@ final class BackupSupervisor implements AutoCloseable {
 
     private static final Duration ESCROW_INTERVAL = Duration.ofSeconds(5);
 
+    private static final Duration INVENTORY_INTERVAL = Duration.ofSeconds(30);
+
     private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
@@ -66,6 +68,11 @@ final class BackupSupervisor implements AutoCloseable {
                                         () ->
                                                 activity.record(
                                                         collector.lastView(), streaming(name))),
+                                Worker.periodic(
+                                        "inventory",
+                                        name,
+                                        INVENTORY_INTERVAL,
+                                        () -> automation.checkInventory(cluster)),
                                 Worker.periodic(
                                         "escrow",
                                         name,

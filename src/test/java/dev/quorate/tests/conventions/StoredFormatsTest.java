@@ -47,6 +47,8 @@ class StoredFormatsTest {
                     "backup.status.RepositorySummary",
                     "backup.status.SecondaryStatus",
                     "backup.status.SecondaryStatus$Drills",
+                    "backup.status.StoreInventory",
+                    "backup.status.StoreInventory$Pruned",
                     "manager.plan.model.RemediationState$Suspensions",
                     "manager.release.ReleaseRecord",
                     "manager.release.install.BinaryInfoCache$CacheFile",

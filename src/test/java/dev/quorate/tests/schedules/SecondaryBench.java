@@ -1,5 +1,7 @@
 package dev.quorate.tests.schedules;
 
+import java.util.List;
+import java.util.Collections;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.Quorate;
@@ -35,15 +37,15 @@ final class SecondaryBench {
             cluster.scheduled().awaitArchived("first");
             cluster.awaitCopy();
             var steady = largestLag(cluster);
-            System.out.printf("one segment per second: largest lag %s%n", Text.seconds(steady));
-
+            System.out.printf("one segment per second: %s%n", Text.seconds(steady));
             fill(cluster, mebibytes);
+            cluster.scheduled().awaitArchived("filled");
+            var burst = largestLag(cluster);
+            System.out.printf("after a burst of %d MiB: %s%n", mebibytes, Text.seconds(burst));
             cluster.run("backup now -c prod").expect(0);
-            most = largestLag(cluster);
-            System.out.printf(
-                    "after %d MiB of changes and a snapshot of them: largest lag %s (goal %s)%n",
-                    mebibytes, Text.seconds(most), Text.duration(GOAL));
-            most = most.compareTo(steady) > 0 ? most : steady;
+            var snapshot = largestLag(cluster);
+            System.out.printf("after a snapshot of that data: %s (goal for all: %s)%n", Text.seconds(snapshot), Text.duration(GOAL));
+            most = Collections.max(List.of(steady, burst, snapshot));
         } finally {
             quorate.remove();
         }

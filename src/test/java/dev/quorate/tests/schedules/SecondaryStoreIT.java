@@ -238,6 +238,27 @@ class SecondaryStoreIT {
 
     @Test
     @Tag("full")
+    void pruningSecondaryDoesNotExcuseLossInPrimary() throws Exception {
+        var cluster = create();
+        var oldest = backUp(cluster).split("-", -1)[0];
+        var _ = backUp(cluster);
+        var _ = backUp(cluster);
+        cluster.run("backup copy -c prod").expect(0);
+        assertThat(cluster.run("backup accept-loss -c prod").out()).contains("Nothing is missing");
+
+        cluster.run("backup prune -c prod --keep 1 --window 1s --confirm prod" + there).expect(0);
+        assertThat(cluster.run("backup list -c prod" + there).out()).doesNotContain(oldest);
+        try (var files = Files.walk(quorate.home().resolve("store/prod/snapshots"))) {
+            for (var folder : files.filter(each -> each.toString().endsWith(oldest)).toList()) {
+                DurableFiles.deleteTree(folder);
+            }
+        }
+
+        cluster.run("backup accept-loss -c prod").expectRefusal(7, "confirmation required");
+    }
+
+    @Test
+    @Tag("full")
     void changeOfStoreNamesOldStoreUntilPrintedCopyHasRun() throws Exception {
         var cluster = new SecondaryCluster(ScheduledCluster.create(quorate, "prod", "0 0 29 2 *"));
         var id = backUp(cluster);

@@ -7,6 +7,7 @@ import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.StoreCapabilities;
+import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
@@ -63,6 +64,11 @@ public record FencedStore(BackupStore store, String cluster, VerifyingKey key)
     @Override
     public Optional<Duration> clockAhead() {
         return store.clockAhead();
+    }
+
+    @Override
+    public StoreProtection protection() throws IOException {
+        return store.protection();
     }
 
     @Override

@@ -300,7 +300,9 @@ public record BackupScope(
     /// Opens the archive.
     public ChangeLog log() {
         var log = ChangeLog.open(store, name(), requireSigner()).withIdentities(identities);
-        return cluster.isPresent() ? log.cachedIn(cluster.get().state()) : log;
+        return cluster.isPresent() && address.time().isEmpty()
+                ? log.cachedIn(cluster.get().state())
+                : log;
     }
 
     /// Opens the key history of the archive and the snapshots.

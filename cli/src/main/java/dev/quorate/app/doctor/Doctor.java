@@ -54,6 +54,7 @@ public record Doctor(AppContext app) {
         results.add(
                 Thresholds.programs(
                         PROGRAMS, PROGRAMS.stream().filter(name -> !present(name)).toList()));
+        results.addAll(StoreCheck.run(app));
         return new Report(results, CheckStatus.worst(results));
     }
 

@@ -18,6 +18,7 @@ import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.directory.StateDirectory;
@@ -156,7 +157,7 @@ public final class Jobs {
                 .max(Comparator.comparing(Backup::id));
     }
 
-    /// Lists the store and saves a [RepositorySummary] and a [StoreListing].
+    /// Lists the store and saves a [RepositorySummary], a [StoreListing] and a [StoreInventory].
     ///
     /// @throws OperatorException if the store is unreachable
     public void scan(Cluster cluster) throws IOException, InterruptedException {
@@ -172,10 +173,25 @@ public final class Jobs {
     }
 
     /// Like [#scan], but does not wait for other scans.
-    public static void scanNow(StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
+    public static StoreInventory scanNow(
+            StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
+            throws IOException {
+        var inventory = scanOnce(stateDirectory, cluster, clock);
+        if (inventory.loss().isPresent()) {
+            // A listing is not atomic, and may have overlapped with pruning.
+            inventory = scanOnce(stateDirectory, cluster, clock);
+        }
+        inventory.write(cluster.state());
+        return inventory;
+    }
+
+    private static StoreInventory scanOnce(
+            StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
             throws IOException {
         var key = cluster.pki().signer().verifyingKey();
         try (var opened = ClusterStore.open(stateDirectory, cluster)) {
+            var baseline =
+                    StoreInventory.Baseline.read(cluster.state(), opened.address().identity());
             // Take the time first: objects that are uploaded during the listing may be missing from
             // it.
             var listedAt = clock.instant();
@@ -190,6 +206,7 @@ public final class Jobs {
             RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());
             StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
+            return baseline.compare(opened.store(), catalog, log, key, listedAt);
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.cli.output.ExitCode;
@@ -70,8 +69,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
             if (copied.problems().isEmpty()) {
                 return ExitCode.DONE;
             }
-            var source = scope.isConfiguredStore() ? "" : ShellText.arguments(scope.address().arguments());
-            suggest("quorate backup verify -c %s%s --all".formatted(scope.name(), source));
+            suggest("quorate backup verify -c %s --all".formatted(scope.name()));
             return ExitCode.WARNINGS;
         }
     }

@@ -58,6 +58,9 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         add(lines, "Quorum", quorum());
         add(lines, "Database", database());
         add(lines, "Backups", backups(status.backup(), recovery));
+        if (status.backup().store().startsWith("s3:")) {
+            add(lines, "Bucket", status.backup().protection());
+        }
         recovery.secondary()
                 .ifPresent(copy ->
                         add(

@@ -5,6 +5,8 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
@@ -13,14 +15,16 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /// The base class of commands. A command parses its arguments, calls a service, prints the result
 /// and returns the exit code.
 @Command(mixinStandardHelpOptions = true, footerHeading = "%nExamples:%n")
-public abstract class BaseCommand implements Callable<Integer> {
+public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Configured {
     @Spec protected CommandSpec spec;
 
     private @Nullable Environment environment;
@@ -64,6 +68,13 @@ public abstract class BaseCommand implements Callable<Integer> {
                     .ifPresent(state -> new EscrowService(state, clock).updateAll(terminal()));
         } finally {
             app.close();
+        }
+    }
+
+    @Override
+    public final StoreAddress configuredStore(@Nullable String cluster) throws IOException {
+        try (var scope = BackupScope.openForReading(app(), cluster, Optional.empty())) {
+            return scope.address();
         }
     }
 

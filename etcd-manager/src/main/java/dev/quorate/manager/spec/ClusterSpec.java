@@ -228,6 +228,23 @@ public record ClusterSpec(
         return external.isPresent() ? 1 : (members - 1) | 1;
     }
 
+    public ClusterSpec withEndpointsHook(List<String> wanted) {
+        return new ClusterSpec(
+                name,
+                version,
+                members,
+                hosts,
+                etcd,
+                tls,
+                replacement,
+                backup,
+                objectives,
+                drills,
+                defrag,
+                wanted,
+                external);
+    }
+
     public ClusterSpec withMembers(int wanted) {
         return with(wanted, hosts);
     }
@@ -313,7 +330,7 @@ public record ClusterSpec(
     public ClusterSpec withStore(StoreAddress wanted) {
         var updated =
                 new BackupSettings(
-                        Optional.of(wanted),
+                        Optional.of(wanted.asOf(Optional.empty())),
                         backup.secondary(),
                         backup.recipients(),
                         backup.escrow(),

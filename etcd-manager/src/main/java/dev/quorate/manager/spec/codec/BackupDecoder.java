@@ -188,7 +188,8 @@ public final class BackupDecoder {
                 s3.optional(
                         "storageClass",
                         value -> StoreAddressParser.storageClass(value.text()),
-                        "use a storage class, for example STANDARD_IA"));
+                        "use a storage class, for example STANDARD_IA"),
+                Optional.empty());
     }
 
     private static String region(Scalar value) {
