@@ -1,7 +1,5 @@
 package dev.quorate.tests.schedules;
 
-import java.util.List;
-import java.util.Collections;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.Quorate;
@@ -11,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
@@ -44,7 +44,9 @@ final class SecondaryBench {
             System.out.printf("after a burst of %d MiB: %s%n", mebibytes, Text.seconds(burst));
             cluster.run("backup now -c prod").expect(0);
             var snapshot = largestLag(cluster);
-            System.out.printf("after a snapshot of that data: %s (goal for all: %s)%n", Text.seconds(snapshot), Text.duration(GOAL));
+            System.out.printf(
+                    "after a snapshot of that data: %s (goal for all: %s)%n",
+                    Text.seconds(snapshot), Text.duration(GOAL));
             most = Collections.max(List.of(steady, burst, snapshot));
         } finally {
             quorate.remove();

@@ -24,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -242,6 +243,8 @@ class SecondaryStoreIT {
         var cluster = create();
         var oldest = backUp(cluster).split("-", -1)[0];
         var _ = backUp(cluster);
+        var windowEnd = Instant.now().plusSeconds(2);
+        await().until(() -> Instant.now().isAfter(windowEnd));
         var _ = backUp(cluster);
         cluster.run("backup copy -c prod").expect(0);
         assertThat(cluster.run("backup accept-loss -c prod").out()).contains("Nothing is missing");
@@ -311,6 +314,9 @@ class SecondaryStoreIT {
         assertThat(cluster.run("backup list -c prod --store file://" + target).out()).contains(id);
         Files.writeString(quorate.home().resolve("store/prod/lineages/planted.json"), "{}");
         assertThat(SecondaryCluster.run(machine, trusted).expect(3).err())
-                .contains("skipped 1 object", "planted.json", "verify -c prod --store %s --all --trust".formatted(source));
+                .contains(
+                        "skipped 1 object",
+                        "planted.json",
+                        "verify -c prod --store %s --all --trust".formatted(source));
     }
 }

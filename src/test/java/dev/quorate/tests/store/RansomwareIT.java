@@ -242,7 +242,9 @@ class RansomwareIT {
         deleteAndOverwriteEverything();
         startDaemon();
 
-        assertThat(awaitLoss()).contains("critical", "backup 2").containsPattern("revision.* " + values.lastKey());
+        assertThat(awaitLoss())
+                .contains("critical", "backup 2")
+                .containsPattern("revision.* " + values.lastKey());
         var status = run("cluster status -c prod --deadline 10s").expect(4);
         run(first("quorate (backup window .*?)  #", status.out() + status.err())).expect(0);
         for (var revision : values.keySet()) {
@@ -258,8 +260,12 @@ class RansomwareIT {
                     .forEach(later -> assertThat(content).doesNotContain(later));
         }
         onNewMachine("backup verify --all", before).expect(0);
-        assertThat(onNewMachine("backup copy --to file://" + directory.resolve("copy"), before).expect(0).out()).startsWith("Copied 1 backup");
-onNewMachine("backup window", before).expect(0);
+        assertThat(
+                        onNewMachine("backup copy --to file://" + directory.resolve("copy"), before)
+                                .expect(0)
+                                .out())
+                .startsWith("Copied 1 backup");
+        onNewMachine("backup window", before).expect(0);
         run("backup now -c prod --wait");
 
         var spec = directory.resolve("prod.yaml");
@@ -326,7 +332,9 @@ onNewMachine("backup window", before).expect(0);
         assertThat(cache).doesNotExist();
         assertThat(cluster.status().at("/protection/lastDrill").isObject()).isFalse();
         for (var command :
-                List.of("backup now", "backup prune",
+                List.of(
+                        "backup now",
+                        "backup prune",
                         "backup hold 2",
                         "backup release 2",
                         "backup import x.db")) {

@@ -1,12 +1,12 @@
 package dev.quorate.backup.status;
 
-import java.time.Duration;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 

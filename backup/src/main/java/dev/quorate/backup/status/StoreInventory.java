@@ -1,11 +1,9 @@
 package dev.quorate.backup.status;
 
-import java.util.Set;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 
-import dev.quorate.Text;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
@@ -25,9 +23,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 
 /// What a cluster's repository must contain, kept in the state to detect deletions by others. The
 /// archive is recorded as revisions, so that merging segments changes nothing.
@@ -138,7 +135,8 @@ public record StoreInventory(
                 var left = ranges(expected, lineage);
                 left.removeAll(ranges(explained, lineage));
                 for (var each : left.asRanges()) {
-                    lost.add(new Revisions(lineage, each.lowerEndpoint(), each.upperEndpoint() - 1));
+                    lost.add(
+                            new Revisions(lineage, each.lowerEndpoint(), each.upperEndpoint() - 1));
                 }
             }
             return new Contents(List.copyOf(objects), lost);

@@ -111,7 +111,10 @@ public record PruneService(AppContext app, BackupScope scope) {
             var pruner = pruner(plan.policy());
             // A removal from another store must not excuse the loss of that backup in this one.
             var own = scope.address().identity().equals(cluster.backupStore().identity());
-            return plan.result(false, (own ? pruner.recordingIn(cluster.state()) : pruner).executeConfirmed(plan.details(), lock::check));
+            return plan.result(
+                    false,
+                    (own ? pruner.recordingIn(cluster.state()) : pruner)
+                            .executeConfirmed(plan.details(), lock::check));
         }
     }
 
