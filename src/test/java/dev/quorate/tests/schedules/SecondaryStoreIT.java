@@ -249,7 +249,7 @@ class SecondaryStoreIT {
         cluster.run("backup copy -c prod").expect(0);
         assertThat(cluster.run("backup accept-loss -c prod").out()).contains("Nothing is missing");
 
-        cluster.run("backup prune -c prod --keep 1 --window 1s --confirm prod" + there).expect(0);
+        cluster.run("backup prune -c prod --keep 1 --window 1s --yes" + there).expect(0);
         assertThat(cluster.run("backup list -c prod" + there).out()).doesNotContain(oldest);
         try (var files = Files.walk(quorate.home().resolve("store/prod/snapshots"))) {
             for (var folder : files.filter(each -> each.toString().endsWith(oldest)).toList()) {
