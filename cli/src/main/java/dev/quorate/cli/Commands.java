@@ -17,6 +17,7 @@ import dev.quorate.cli.backup.ArchiveCommand;
 import dev.quorate.cli.backup.ArchiveStatusCommand;
 import dev.quorate.cli.backup.BackupAcceptLossCommand;
 import dev.quorate.cli.backup.BackupCommand;
+import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
 import dev.quorate.cli.backup.BackupFindCommand;
 import dev.quorate.cli.backup.BackupHoldCommand;
@@ -300,6 +301,7 @@ final class Commands {
                 new Verb("list", BackupListCommand::new),
                 new Verb("show", BackupShowCommand::new),
                 new Verb("verify", BackupVerifyCommand::new),
+                new Verb("copy", BackupCopyCommand::new),
                 new Verb("export", BackupExportCommand::new),
                 new Verb("import", BackupImportCommand::new),
                 new Verb("prune", BackupPruneCommand::new),

@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.app.activity.ActivityRecorder;
 import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.automation.SecondaryCopier;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
@@ -37,7 +38,7 @@ final class BackupSupervisor implements AutoCloseable {
 
     private record Archiving(ArchiveLoop loop, Worker worker) {}
 
-    private record Monitoring(ActivityRecorder activity, List<Worker> workers) {}
+    private record Monitoring(ActivityRecorder activity, List<Worker> workers, Worker secondary) {}
 
     BackupSupervisor(AutomationService automation) {
         this.automation = automation;
@@ -81,7 +82,12 @@ final class BackupSupervisor implements AutoCloseable {
                                         "backup-results",
                                         name,
                                         ActivityRecorder.INTERVAL,
-                                        automation.backupResults(cluster)::record))));
+                                        automation.backupResults(cluster)::record)),
+                        Worker.periodic(
+                                "secondary",
+                                name,
+                                SecondaryCopier.INTERVAL,
+                                new SecondaryCopier(automation, cluster)::run)));
         archive(name, cluster, activity);
         schedules.add(cluster);
     }
@@ -143,6 +149,12 @@ final class BackupSupervisor implements AutoCloseable {
                                 monitors.stream().flatMap(each -> each.workers().stream()))
                         .toList();
         workers.forEach(Worker::stop);
+        // Not awaited: the secondary store may hang, and the next copy resumes.
+        monitors.map(Monitoring::secondary)
+                .ifPresent(copy -> {
+                    copy.stop();
+                    copy.thread().interrupt();
+                });
         for (var worker : workers) {
             worker.await(STOP_TIMEOUT);
         }

@@ -45,6 +45,8 @@ class StoredFormatsTest {
                     "manager.control.EndpointsHook$LastRun",
                     "manager.observe.KnownMembers",
                     "backup.status.RepositorySummary",
+                    "backup.status.SecondaryStatus",
+                    "backup.status.SecondaryStatus$Drills",
                     "backup.status.StoreInventory",
                     "backup.status.StoreInventory$Pruned",
                     "manager.plan.model.RemediationState$Suspensions",

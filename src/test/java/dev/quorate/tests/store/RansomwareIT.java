@@ -254,6 +254,11 @@ class RansomwareIT {
                     .forEach(later -> assertThat(content).doesNotContain(later));
         }
         onNewMachine("backup verify --all", before).expect(0);
+        assertThat(
+                        onNewMachine("backup copy --to file://" + directory.resolve("copy"), before)
+                                .expect(0)
+                                .out())
+                .startsWith("Copied 1 backup");
 
         var spec = directory.resolve("prod.yaml");
         Files.writeString(spec, Files.readString(spec).replace(BUCKET, BUCKET + "/new"));

@@ -16,6 +16,7 @@ import dev.quorate.backup.catalog.KeyCheckValue;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.PrunedBackups;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.catalog.UntrustedRecords;
@@ -46,6 +47,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -411,6 +413,12 @@ public final class BackupRepository {
     /// Checks whether both the manifest and the data exist.
     boolean complete(Manifest manifest) throws IOException {
         return published(manifest) && store.find(layout.data(manifest)).isPresent();
+    }
+
+    /// Records backups that retention is about to delete; see [PrunedBackups#record].
+    public void recordPruned(List<Manifest> expired, Collection<Backup> all, SigningKey key)
+            throws IOException, InterruptedException {
+        PrunedBackups.record(store, layout, expired, all, key);
     }
 
     /// Deletes a backup. The manifest is deleted first, so that a crash cannot leave a listed

@@ -204,6 +204,10 @@ public final class Pruner {
         // longer reported.
         removal.requireRetained();
         recordGaps(plan, before);
+        if (!plan.expired().isEmpty()) {
+            before.pass();
+            backups.recordPruned(plan.expired(), plan.catalogEntries().values(), key);
+        }
         if (state.isPresent() && !plan.expired().isEmpty()) {
             StoreInventory.pruning(state.get(), plan.expired());
         }

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 /// @param tookMillis the time from selecting a member to uploading the manifest
 /// @param location the store address and the backup's folder
 /// @param store the identity of the store address
+/// @param options the command-line options that select the store
 /// @param level the verification level when the backup was taken
 /// @param suspect whether a restore skips this backup by default
 /// @param before the last backup that is not suspect, if this one is
@@ -39,6 +40,7 @@ public record LatestBackup(
         long storedBytes,
         String location,
         String store,
+        List<String> options,
         String level,
         boolean suspect,
         Optional<LatestBackup> before,
@@ -49,6 +51,7 @@ public record LatestBackup(
     private static final int STORES_MAX = 8;
 
     public LatestBackup {
+        options = List.copyOf(options);
         elsewhere = List.copyOf(elsewhere);
     }
 
@@ -77,6 +80,7 @@ public record LatestBackup(
                         manifest.stored().bytes(),
                         store + "/" + folder,
                         store.identity(),
+                        store.arguments(),
                         verification
                                 .map(VerificationRecord::level)
                                 .orElse(VerificationLevel.STRUCTURE)
@@ -106,6 +110,7 @@ public record LatestBackup(
                 storedBytes,
                 location,
                 store,
+                options,
                 level,
                 suspect,
                 Optional.empty(),
@@ -118,6 +123,15 @@ public record LatestBackup(
         return read(state).stream()
                 .flatMap(LatestBackup::ofAllStores)
                 .filter(backup -> backup.isIn(address))
+                .findFirst();
+    }
+
+    /// Returns the last backup that this manager uploaded to any other store.
+    public static Optional<LatestBackup> outside(StoredClusterState state, StoreAddress address)
+            throws IOException {
+        return read(state).stream()
+                .flatMap(LatestBackup::ofAllStores)
+                .filter(backup -> !backup.isIn(address))
                 .findFirst();
     }
 

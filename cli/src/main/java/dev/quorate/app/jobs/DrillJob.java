@@ -8,6 +8,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
@@ -16,9 +17,11 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -100,7 +103,7 @@ final class DrillJob implements Job {
 
     private Outcome drillIfDecryptable(Task task) throws IOException, InterruptedException {
         try {
-            return runDrill(task);
+            return alternate(task);
         } catch (OperatorException problem) {
             if (problem.failure() == Failure.WRONG_KEY) {
                 var why =
@@ -132,10 +135,39 @@ final class DrillJob implements Job {
         return new InterruptedException("the drill was interrupted");
     }
 
-    private Outcome runDrill(Task task) throws IOException, InterruptedException {
-        var name = task.cluster().name();
+    /// Drills the secondary store every other time, unless it is behind. Skipped objects do not
+    /// count, because an attacker could then prevent these drills with one object in the primary.
+    private Outcome alternate(Task task) throws IOException, InterruptedException {
+        var state = task.cluster().state();
+        var secondary = task.cluster().spec().backup().secondary();
+        if (secondary.isEmpty()) {
+            return runDrill(task, secondary);
+        }
+        var drills = SecondaryStatus.Drills.read(state, secondary.get());
+        var copy = SecondaryStatus.read(state, secondary.get());
+        var oldest = app.clock().instant().minus(SecondaryStatus.LAG_MAX);
+        if (drills.last() || copy.currentAsOf().filter(oldest::isBefore).isEmpty()) {
+            return runDrill(task, Optional.empty());
+        }
+        try {
+            var outcome = runDrill(task, secondary);
+            return new Outcome(
+                    outcome.succeeded(),
+                    outcome.message() + " (secondary store)",
+                    outcome.remedy());
+        } catch (OperatorException failed) {
+            if (!interrupted(failed) && failed.failure() != Failure.WRONG_KEY) {
+                // The retry uses the primary store, and its success must not hide this failure.
+                drills.record(state, true, failed.problem());
+            }
+            throw failed;
+        }
+    }
+
+    private Outcome runDrill(Task task, Optional<StoreAddress> store)
+            throws IOException, InterruptedException {
         try (var scope =
-                BackupScope.openConfigured(app.stateDirectory(), app.clusters().open(name))
+                BackupScope.openForWriting(app, task.cluster().name(), store)
                         .withIdentities(identities)) {
             var finished =
                     task.interruptedAt().isPresent()
@@ -168,6 +200,13 @@ final class DrillJob implements Job {
                                     corruption::add));
             task.lock().check();
             drills.record(plan, drill);
+            if (store.isPresent()) {
+                // `dr status` reads the history there.
+                try (var primary = ClusterStore.open(app.stateDirectory(), task.cluster())) {
+                    DrillRecords.open(primary.store(), scope.name())
+                            .record(drill, task.cluster().pki().signer());
+                }
+            }
             return outcome(drill, corruption.stream().findFirst());
         }
     }

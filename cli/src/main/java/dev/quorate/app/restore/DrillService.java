@@ -11,9 +11,11 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
@@ -121,6 +123,15 @@ public record DrillService(AppContext app, BackupScope scope) {
     void save(DrillRecord drill) throws IOException, InterruptedException {
         var cluster = scope.cluster().orElseThrow();
         LatestDrill.write(cluster.state(), drill);
+        var secondary = scope.secondary();
+        var there =
+                secondary
+                        .map(StoreAddress::identity)
+                        .equals(Optional.of(scope.address().identity()));
+        if (secondary.isPresent()) {
+            SecondaryStatus.Drills.read(cluster.state(), secondary.get())
+                    .record(cluster.state(), there, drill.problem().orElse(""));
+        }
         DrillRecords.open(scope.store(), scope.name()).record(drill, cluster.pki().signer());
     }
 

@@ -44,6 +44,7 @@ public record RecoveryStatus(
         Optional<ArchiverHeartbeat> archiver,
         List<Schedule> schedules,
         Optional<LatestDrill> drill,
+        Optional<SecondaryReport> secondary,
         Instant now) {
     /// The JSON form of the status.
     record Report(
@@ -61,7 +62,8 @@ public record RecoveryStatus(
             boolean objectiveMissed,
             Optional<Instant> windowStart,
             Optional<Instant> windowEnd,
-            List<MissingRange> gaps) {}
+            List<MissingRange> gaps,
+            Optional<SecondaryReport> secondary) {}
 
     record DrillReport(
             Instant at,
@@ -87,6 +89,7 @@ public record RecoveryStatus(
         var latest = LatestBackup.read(state);
         var archiver = ArchiverHeartbeat.read(state);
         var end = clock.instant();
+        var secondary = spec.backup().secondary();
         var read =
                 new RecoveryStatus(
                         spec,
@@ -97,6 +100,11 @@ public record RecoveryStatus(
                         archiver,
                         new ScheduleRecords(state).schedules(spec),
                         LatestDrill.read(state),
+                        secondary.isEmpty()
+                                ? Optional.empty()
+                                : Optional.of(
+                                        SecondaryReport.of(
+                                                state, secondary.get(), daemonRunning, start)),
                         end);
         var now = read.storedUntil().filter(start::isBefore).orElse(start);
         return new RecoveryStatus(
@@ -108,6 +116,7 @@ public record RecoveryStatus(
                 archiver,
                 read.schedules,
                 read.drill,
+                read.secondary,
                 now);
     }
 
@@ -303,6 +312,7 @@ public record RecoveryStatus(
                                                 Type.ARCHIVE_FAILING,
                                                 "archiving is failing: " + problem)
                                         .withRemedy(archiveStatus)));
+        secondary.ifPresent(report -> conditions.addAll(report.conditions()));
         return conditions;
     }
 
@@ -357,6 +367,7 @@ public record RecoveryStatus(
                 objectiveMissed(),
                 window().map(Window::start),
                 windowEnd(),
-                window().map(Window::gaps).orElse(List.of()));
+                window().map(Window::gaps).orElse(List.of()),
+                secondary);
     }
 }

@@ -61,6 +61,18 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         if (status.backup().store().startsWith("s3:")) {
             add(lines, "Bucket", status.backup().protection());
         }
+        recovery.secondary()
+                .ifPresent(copy ->
+                        add(
+                                lines,
+                                "Secondary",
+                                "%s/%s; %s"
+                                        .formatted(
+                                                copy.store(),
+                                                status.name(),
+                                                copy.currentAsOf().isPresent()
+                                                        ? Text.age(copy.lagSeconds()) + " behind"
+                                                        : "no complete copy yet")));
         add(lines, "Recovery", recovery(recovery));
         archiving(recovery).ifPresent(text -> add(lines, "Archiving", text));
         if (wide) {

@@ -105,6 +105,7 @@ class RecoveryStatusTest {
                             Optional.of(heartbeat),
                             List.of(),
                             Optional.empty(),
+                            Optional.empty(),
                             now);
 
             assertThat(ResultJson.mapper().writeValueAsString(recovery))
@@ -183,6 +184,7 @@ class RecoveryStatusTest {
                             Optional.of(summary),
                             Optional.empty(),
                             List.of(),
+                            Optional.empty(),
                             Optional.empty(),
                             now);
 

@@ -91,6 +91,7 @@ final class SampleRecords {
                         Optional.empty(),
                         List.of(),
                         Optional.of(drill),
+                        Optional.empty(),
                         NOW);
         var status =
                 new ClusterStatus(

@@ -7,6 +7,8 @@ import dev.quorate.OperatorException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -17,6 +19,26 @@ public sealed interface StoreAddress {
     /// can have the same name.
     default String identity() {
         return toString();
+    }
+
+    /// Returns the command-line options that select this store.
+    default List<String> arguments() {
+        var arguments = new ArrayList<>(List.of("--store", toString()));
+        if (this instanceof S3(_, _, var s3)) {
+            s3.endpoint()
+                    .ifPresent(url -> arguments.addAll(List.of("--s3-endpoint", url.toString())));
+            s3.region().ifPresent(region -> arguments.addAll(List.of("--s3-region", region)));
+            if (s3.pathStyle()) {
+                arguments.add("--s3-path-style");
+            }
+            s3.caFile().ifPresent(file -> arguments.addAll(List.of("--s3-ca", file.toString())));
+            s3.profile().ifPresent(name -> arguments.addAll(List.of("--s3-profile", name)));
+            s3.kmsKeyId().ifPresent(id -> arguments.addAll(List.of("--s3-kms-key-id", id)));
+            s3.storageClass()
+                    .ifPresent(name -> arguments.addAll(List.of("--s3-storage-class", name)));
+            s3.time().ifPresent(time -> arguments.addAll(List.of("--store-time", time.toString())));
+        }
+        return arguments;
     }
 
     /// Returns the time as of which the store is read. Such a store is read-only.
