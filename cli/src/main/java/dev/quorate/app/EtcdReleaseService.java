@@ -1,5 +1,6 @@
 package dev.quorate.app;
 
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -62,19 +63,22 @@ public record EtcdReleaseService(AppContext app) {
             throws IOException, InterruptedException {
         try (var progress = new InstallProgress(listener)) {
             var releases = app.releases().forPlatform(platform);
-            var binaries =
+            return installed(
                     from == null
                             ? releases.install(version, progress)
-                            : releases.importFrom(version, from, sha256, progress);
-            var digests = new LinkedHashMap<String, String>();
-            binaries.digests()
-                    .forEach((binary, digest) -> digests.put(binary.fileName(), digest.toString()));
-            return new Installed(
-                    binaries.version().toString(),
-                    binaries.origin().label(),
-                    binaries.detail(),
-                    binaries.directory().toString(),
-                    digests);
+                            : releases.importFrom(version, from, sha256, progress));
         }
+    }
+
+    public static Installed installed(EtcdBinaries binaries) {
+        var digests = new LinkedHashMap<String, String>();
+        binaries.digests()
+                .forEach((binary, digest) -> digests.put(binary.fileName(), digest.toString()));
+        return new Installed(
+                binaries.version().toString(),
+                binaries.origin().label(),
+                binaries.detail(),
+                binaries.directory().toString(),
+                digests);
     }
 }

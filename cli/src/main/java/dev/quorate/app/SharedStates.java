@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// The connections of one command to state stores in etcd, by URL.
 final class SharedStates {
@@ -71,7 +72,8 @@ final class SharedStates {
         open.clear();
     }
 
-    private record AgeCipher(String url, Path file, AgeIdentities identities)
+    private record AgeCipher(
+            String url, Path file, AgeIdentities identities, UnaryOperator<byte[]> hmac)
             implements StateCipher {
         static StateCipher of(String url, Map<String, String> variables) throws IOException {
             var variable = EtcdStateSettings.IDENTITY;
@@ -86,10 +88,17 @@ final class SharedStates {
                                                     .formatted(variable, url),
                                             remedy));
             try {
-                return new AgeCipher(url, file, AgeIdentities.read(file));
+                var identities = AgeIdentities.read(file);
+                return new AgeCipher(
+                        url, file, identities, identities.hmac("quorate.dev/state/v1"));
             } catch (OperatorException invalid) {
                 throw EtcdStateSettings.invalid(variable + ": " + invalid.problem(), remedy);
             }
+        }
+
+        @Override
+        public byte[] mac(byte[] message) {
+            return hmac.apply(message);
         }
 
         @Override

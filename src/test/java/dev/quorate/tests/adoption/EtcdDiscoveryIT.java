@@ -8,14 +8,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.adoption.ConnectionCheck;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -145,13 +143,6 @@ class EtcdDiscoveryIT {
         assertFindsMutualTls("127.0.0.1");
         assertThat(discover().source()).isEqualTo("etcd process " + pid);
         assertThat(discover().notes()).isEmpty();
-        assertThat(runningBinaries()).containsExactly(ETCD.etcd().toRealPath().getParent());
-        assertThat(new EtcdDiscovery(root).runningBinaries(List.of(Ports.free()))).isEmpty();
-    }
-
-    private List<Path> runningBinaries() {
-        return new EtcdDiscovery(root)
-                .runningBinaries(List.of(discover().spec().endpoints().getFirst().getPort()));
     }
 
     @Test
@@ -162,29 +153,6 @@ class EtcdDiscoveryIT {
         assertThatThrownBy(this::discover)
                 .hasMessageContaining("found no etcd")
                 .hasMessageContaining("belongs to another user's login account");
-    }
-
-    @Test
-    void copiesOnlyBinariesThatNoOtherUserCanReplace() throws Exception {
-        var bin = Files.createDirectories(work.resolve("usr/bin"));
-        for (var name : List.of("etcd", "etcdctl", "etcdutl")) {
-            Files.copy(ETCD.directory().resolve(name), bin.resolve(name));
-        }
-        var releases =
-                new AppContext(
-                                Map.of("QUORATE_CACHE", work.resolve("cache").toString()),
-                                InstantSource.system())
-                        .releases();
-        var version = EtcdVersion.parse(ETCD.version());
-        Files.setPosixFilePermissions(
-                work.resolve("usr"), PosixFilePermissions.fromString("rwxrwxr-x"));
-        assertThat(releases.importRunning(version, bin)).isEmpty();
-        Files.setPosixFilePermissions(
-                work.resolve("usr"), PosixFilePermissions.fromString("rwxr-xr-x"));
-        assertThat(releases.importRunning(EtcdVersion.OLDEST_SUPPORTED, bin))
-                .as("another minor version")
-                .isEmpty();
-        assertThat(releases.importRunning(version, bin)).isPresent();
     }
 
     private Map<String, String> tlsVariables(Path directory) {
@@ -239,9 +207,6 @@ class EtcdDiscoveryIT {
         start(tlsVariables(certs), "unshare", "-m", "sh", "-c", script);
 
         assertFindsMutualTls("127.0.0.1");
-        assertThat(runningBinaries())
-                .singleElement()
-                .satisfies(directory -> assertThat(directory.resolve("etcd")).isExecutable());
     }
 
     @Test

@@ -6,6 +6,7 @@ import com.exceptionfactory.jagged.UnsupportedRecipientStanzaException;
 import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFactory;
 import com.exceptionfactory.jagged.x25519.X25519KeyFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
+import com.google.common.hash.Hashing;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 import javax.crypto.spec.SecretKeySpec;
 
@@ -121,6 +123,15 @@ public final class AgeIdentities {
             throw new IllegalStateException("this JDK does not support age encryption", e);
         }
         return new AgeRecipients(recipients);
+    }
+
+    /// Returns HMAC-SHA256 with a key that is derived from the first identity, for one purpose.
+    public UnaryOperator<byte[]> hmac(String purpose) {
+        var key =
+                Hashing.hmacSha256(texts.getFirst().getBytes(StandardCharsets.US_ASCII))
+                        .hashString(purpose, StandardCharsets.US_ASCII);
+        var hmac = Hashing.hmacSha256(key.asBytes());
+        return message -> hmac.hashBytes(message).asBytes();
     }
 
     /// Returns whether one of these identities belongs to one of the recipients.

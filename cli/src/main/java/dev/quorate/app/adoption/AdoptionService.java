@@ -15,6 +15,7 @@ import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.doctor.ServerCheck;
 import dev.quorate.app.doctor.Servers;
+import dev.quorate.app.restore.ExternalBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -37,6 +38,7 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDecoder;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
@@ -346,6 +348,9 @@ public record AdoptionService(AppContext app) {
                 // From here on, the earlier fingerprint may be outdated even if the backup fails.
                 progress.note("Created the signing key " + cluster.pki().signer().verifyingKey());
             }
+            new ExternalBinaries(app, cluster)
+                    .copyIfMissing(
+                            EtcdVersion.reported(plan.summary().version()).orElseThrow(), progress);
             if (lineage.isPresent()) {
                 // The first backup then reports it if etcd no longer has this history.
                 var _ =

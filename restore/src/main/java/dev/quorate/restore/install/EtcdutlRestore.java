@@ -3,11 +3,14 @@ package dev.quorate.restore.install;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.local.EtcdProcesses;
+import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
@@ -18,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -26,12 +30,19 @@ import java.util.stream.Collectors;
 /// failure leaves no partial data directory.
 ///
 /// @param snapshot a snapshot with etcd's checksum trailer, which the tool verifies
-public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements RestoredData {
+/// @param unprivileged whether to run the tool with a [ScratchAccount], if possible
+public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unprivileged)
+        implements RestoredData {
     /// Far more than the largest database needs (measured: 44s for 4 GB).
     private static final long TOOL_MINUTES_MAX = 60;
 
     /// A killed process exits immediately unless it is blocked on disk I/O.
     private static final Duration END_DEADLINE = Duration.ofSeconds(30);
+
+    /// Runs only copied binaries unprivileged.
+    public EtcdutlRestore(EtcdBinaries binaries, Path snapshot) {
+        this(binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED);
+    }
 
     @Override
     public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
@@ -40,17 +51,32 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         delete(member, near);
         var directory = directory(member, near);
         var output = output(member, near);
+        var account =
+                unprivileged ? ScratchAccount.of(binaries, near) : Optional.<ScratchAccount>empty();
+        // Before 3.5, the tool refuses a data directory that exists, so the account gets its
+        // parent.
+        var parent = directory.resolve("output");
+        var data = account.isPresent() ? DurableFiles.directory(parent).resolve("data") : directory;
+        var command = command(member, peers, incarnation, data);
+        if (account.isPresent()) {
+            command =
+                    account.get()
+                            .command(command, directory.resolve("view"), List.of(snapshot), parent);
+        }
+        var tool = start(command, output);
         try {
-            var tool = tool(member, peers, incarnation, directory, output).start();
             if (!tool.waitFor(TOOL_MINUTES_MAX, TimeUnit.MINUTES)) {
-                tool.destroyForcibly();
                 throw failed(member, "timed out after %d minutes".formatted(TOOL_MINUTES_MAX));
             }
             if (tool.exitValue() != 0) {
                 throw failed(member, lastLine(output));
             }
-            return directory;
+            if (account.isPresent()) {
+                account.get().reclaim(parent);
+            }
+            return data;
         } finally {
+            tool.destroyForcibly();
             Files.deleteIfExists(output);
         }
     }
@@ -80,8 +106,8 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         return near.resolve("." + member + ".restoring.log");
     }
 
-    private ProcessBuilder tool(
-            String member, List<Peer> peers, String incarnation, Path directory, Path output)
+    private List<String> command(
+            String member, List<Peer> peers, String incarnation, Path directory)
             throws IOException {
         var command = new ArrayList<String>();
         command.add(binaries.verified(binaries.restoreTool()).toString());
@@ -95,12 +121,16 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
                                 .map(peer -> peer.member() + "=" + peer.peerUrl())
                                 .collect(Collectors.joining(",")));
         command.add("--initial-advertise-peer-urls=" + urlOf(member, peers));
+        return command;
+    }
+
+    private static Process start(List<String> command, Path output) throws IOException {
         var tool = new ProcessBuilder(command);
         tool.environment().clear();
         // Only etcdctl before 3.4 needs this. The environment is otherwise cleared because the tool
         // also reads its flags from ETCD_* and ETCDCTL_*.
         tool.environment().putAll(Map.of("ETCDCTL_API", "3", "PATH", "/usr/bin:/bin"));
-        return tool.redirectErrorStream(true).redirectOutput(output.toFile());
+        return tool.redirectErrorStream(true).redirectOutput(output.toFile()).start();
     }
 
     private static String urlOf(String member, List<Peer> peers) {
@@ -126,6 +156,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         return text.lines()
                 .filter(line -> !line.isBlank())
                 .reduce((_, next) -> next)
+                .map(Text::printable)
                 .orElse("no output");
     }
 }

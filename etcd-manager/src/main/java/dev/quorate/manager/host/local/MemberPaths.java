@@ -36,6 +36,11 @@ record MemberPaths(Path dataDir) {
         return beside(".log");
     }
 
+    /// Returns the working directory of a member that runs with a [ScratchAccount].
+    Path view() {
+        return beside(".view");
+    }
+
     Path previousLog() {
         return beside(".log.1");
     }

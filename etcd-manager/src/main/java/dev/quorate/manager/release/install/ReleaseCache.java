@@ -11,6 +11,7 @@ import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.IoErrorText;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.release.ReleaseRecord;
 import dev.quorate.manager.release.VersionProbe;
@@ -229,7 +230,9 @@ final class ReleaseCache {
             throws InterruptedException {
         try {
             var detail = source.fetch(version, workspace, progress);
-            var problem = probe.problem(workspace.release(), version);
+            var problem =
+                    probe.problem(
+                            workspace.release(), version, source.origin() != ReleaseOrigin.COPIED);
             if (problem.isEmpty()) {
                 return Optional.of(
                         new EtcdBinaries(
