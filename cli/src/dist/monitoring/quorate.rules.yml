@@ -116,6 +116,13 @@ groups:
           summary: "The last successful snapshot of {{ $labels.cluster }} is more than two days old."
           description: "Run: quorate backup now -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+      - alert: QuorateBackupsMissing
+        expr: quorate_cluster_condition{type="BackupsMissing"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Backups of {{ $labels.cluster }} were deleted or overwritten outside Quorate."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-are-missing"
       - alert: QuorateJobOverdue
         expr: >
           time() - quorate_backup_schedule_last_success_timestamp_seconds
@@ -163,6 +170,14 @@ groups:
           summary: "The backup store of {{ $labels.cluster }} is unreachable."
           description: "Run: quorate backup list -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+      - alert: QuorateSecondaryBehind
+        expr: quorate_secondary_lag_seconds > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The secondary store of {{ $labels.cluster }} is more than 10 minutes behind."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-secondary-store-is-behind"
       - alert: QuorateClockSkew
         expr: abs(quorate_clock_skew_seconds) > 2
         for: 10m

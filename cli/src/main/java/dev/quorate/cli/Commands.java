@@ -16,7 +16,9 @@ import dev.quorate.cli.admin.StateMigrateCommand;
 import dev.quorate.cli.admin.UiCommand;
 import dev.quorate.cli.backup.ArchiveCommand;
 import dev.quorate.cli.backup.ArchiveStatusCommand;
+import dev.quorate.cli.backup.BackupAcceptLossCommand;
 import dev.quorate.cli.backup.BackupCommand;
+import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
 import dev.quorate.cli.backup.BackupFindCommand;
 import dev.quorate.cli.backup.BackupHoldCommand;
@@ -300,11 +302,13 @@ final class Commands {
                 new Verb("list", BackupListCommand::new),
                 new Verb("show", BackupShowCommand::new),
                 new Verb("verify", BackupVerifyCommand::new),
+                new Verb("copy", BackupCopyCommand::new),
                 new Verb("export", BackupExportCommand::new),
                 new Verb("import", BackupImportCommand::new),
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),
                 new Verb("release", BackupReleaseCommand::new),
+                new Verb("accept-loss", BackupAcceptLossCommand::new),
                 new Verb("window", BackupWindowCommand::new),
                 new Verb("log", BackupLogCommand::new),
                 new Verb("find", BackupFindCommand::new),

@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.app.activity.ActivityRecorder;
 import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.automation.SecondaryCopier;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
@@ -28,6 +29,8 @@ final class BackupSupervisor implements AutoCloseable {
 
     private static final Duration ESCROW_INTERVAL = Duration.ofSeconds(5);
 
+    private static final Duration INVENTORY_INTERVAL = Duration.ofSeconds(30);
+
     private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
@@ -35,7 +38,7 @@ final class BackupSupervisor implements AutoCloseable {
 
     private record Archiving(ArchiveLoop loop, Worker worker) {}
 
-    private record Monitoring(ActivityRecorder activity, List<Worker> workers) {}
+    private record Monitoring(ActivityRecorder activity, List<Worker> workers, Worker secondary) {}
 
     BackupSupervisor(AutomationService automation) {
         this.automation = automation;
@@ -66,6 +69,11 @@ final class BackupSupervisor implements AutoCloseable {
                                                 activity.record(
                                                         collector.lastView(), streaming(name))),
                                 Worker.periodic(
+                                        "inventory",
+                                        name,
+                                        INVENTORY_INTERVAL,
+                                        () -> automation.checkInventory(cluster)),
+                                Worker.periodic(
                                         "escrow",
                                         name,
                                         ESCROW_INTERVAL,
@@ -74,7 +82,12 @@ final class BackupSupervisor implements AutoCloseable {
                                         "backup-results",
                                         name,
                                         ActivityRecorder.INTERVAL,
-                                        automation.backupResults(cluster)::record))));
+                                        automation.backupResults(cluster)::record)),
+                        Worker.periodic(
+                                "secondary",
+                                name,
+                                SecondaryCopier.INTERVAL,
+                                new SecondaryCopier(automation, cluster)::run)));
         archive(name, cluster, activity);
         schedules.add(cluster);
     }
@@ -136,6 +149,12 @@ final class BackupSupervisor implements AutoCloseable {
                                 monitors.stream().flatMap(each -> each.workers().stream()))
                         .toList();
         workers.forEach(Worker::stop);
+        // Not awaited: the secondary store may hang, and the next copy resumes.
+        monitors.map(Monitoring::secondary)
+                .ifPresent(copy -> {
+                    copy.stop();
+                    copy.thread().interrupt();
+                });
         for (var worker : workers) {
             worker.await(STOP_TIMEOUT);
         }

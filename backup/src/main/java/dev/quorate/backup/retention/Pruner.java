@@ -16,7 +16,9 @@ import dev.quorate.backup.repository.BackupDeleter;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -24,6 +26,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -42,6 +45,7 @@ public final class Pruner {
     private final SigningKey key;
     private final RetentionPolicy policy;
     private final InstantSource clock;
+    private Optional<StoredClusterState> state = Optional.empty();
 
     public Pruner(
             BackupRepository backups,
@@ -54,6 +58,12 @@ public final class Pruner {
         this.key = key;
         this.policy = policy;
         this.clock = clock;
+    }
+
+    /// Records removals in the cluster's state, so that they are not reported as a loss.
+    public Pruner recordingIn(StoredClusterState cluster) {
+        state = Optional.of(cluster);
+        return this;
     }
 
     /// The result of a prune.
@@ -194,6 +204,13 @@ public final class Pruner {
         // longer reported.
         removal.requireRetained();
         recordGaps(plan, before);
+        if (!plan.expired().isEmpty()) {
+            before.pass();
+            backups.recordPruned(plan.expired(), plan.catalogEntries().values(), key);
+        }
+        if (state.isPresent() && !plan.expired().isEmpty()) {
+            StoreInventory.pruning(state.get(), plan.expired());
+        }
         var removed = removal.remove(plan.expired());
         var segments = removal.remove(log, plan.log().removed());
         long orphanBytes = 0;

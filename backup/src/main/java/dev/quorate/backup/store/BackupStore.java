@@ -61,6 +61,11 @@ public interface BackupStore extends AutoCloseable {
         return Optional.empty();
     }
 
+    /// Asks the store what it keeps of objects that are deleted or overwritten.
+    default StoreProtection protection() throws IOException {
+        return StoreProtection.NONE;
+    }
+
     @Override
     void close();
 }

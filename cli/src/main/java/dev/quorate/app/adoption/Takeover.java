@@ -108,6 +108,7 @@ record Takeover(
         return requested.withBackup(
                 new BackupSettings(
                         given.store(),
+                        given.secondary().or(earlier::secondary),
                         given.recipients().isEmpty() ? earlier.recipients() : given.recipients(),
                         given.escrow().isEmpty() ? earlier.escrow() : given.escrow(),
                         earlier.snapshots(),

@@ -16,6 +16,7 @@ import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.schedule.ScheduleRunner;
 import dev.quorate.backup.status.SpoolState;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ExternalMonitor;
@@ -254,6 +255,25 @@ public record AutomationService(
                     Optional.empty(),
                     Optional.of(error.remedy())
                             .filter(_ -> error.code() == ErrorCode.SIGNER_REPLACED));
+        }
+    }
+
+    /// Scans the repository if its newest backup has changed, or if no job has caused a scan for an
+    /// hour.
+    public void checkInventory(StoredClusterState state) throws InterruptedException {
+        try (var cluster = open(state);
+                var store = ClusterStore.open(directory, cluster)) {
+            var last =
+                    StoreInventory.read(state)
+                            .filter(each -> each.store().equals(store.address().identity()));
+            if (last.isPresent()
+                    && (Duration.between(last.get().at(), clock.instant()).abs().toHours() > 0
+                            || (last.get().loss().isEmpty()
+                                    && last.get().newestChanged(store.store())))) {
+                jobs.scanner().scan(cluster);
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.atDebug().log("cannot check the backup store of {}", state.name(), e);
         }
     }
 

@@ -164,9 +164,7 @@ public record BackupScope(
                 given.isPresent()
                         ? stateDirectory.clusters().isEmpty()
                                 ? "quorate backup list%s  # lists the clusters in the store"
-                                        .formatted(
-                                                ShellText.arguments(
-                                                        ClusterStore.arguments(given.get())))
+                                        .formatted(ShellText.arguments(given.get().arguments()))
                                 : "pass the name of a top-level folder of the store with -c"
                         : "quorate cluster list\n"
                                 + "if the cluster exists only in a backup store, add --store"
@@ -258,6 +256,11 @@ public record BackupScope(
                 && address.equals(ClusterStore.address(stateDirectory, cluster.get()));
     }
 
+    /// Returns the secondary store in the spec of a cluster in the state directory.
+    public Optional<StoreAddress> secondary() throws IOException {
+        return cluster.isPresent() ? cluster.get().spec().backup().secondary() : Optional.empty();
+    }
+
     /// Returns whether the cluster is in the state directory and has not been destroyed.
     public boolean clusterExists() throws IOException {
         return cluster.isPresent() && cluster.get().record().state() != State.DESTROYED;
@@ -297,7 +300,9 @@ public record BackupScope(
     /// Opens the archive.
     public ChangeLog log() {
         var log = ChangeLog.open(store, name(), requireSigner()).withIdentities(identities);
-        return cluster.isPresent() ? log.cachedIn(cluster.get().state()) : log;
+        return cluster.isPresent() && address.time().isEmpty()
+                ? log.cachedIn(cluster.get().state())
+                : log;
     }
 
     /// Opens the key history of the archive and the snapshots.

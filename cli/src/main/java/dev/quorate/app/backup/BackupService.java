@@ -18,6 +18,7 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.certs.VerifyingKey;
@@ -180,12 +181,32 @@ public record BackupService(AppContext app, BackupScope scope) {
         return new HoldState(backup.id().toString(), true, backup.held());
     }
 
-    /// Removes the hold from a backup.
+    /// Removes the hold from a backup. A release in the configured store covers the secondary too,
+    /// because the daemon copies no deletions.
     public HoldState release(String id) throws IOException {
-        scope.requireOwnership();
+        var cluster = scope.requireOwnership();
         var backup = scope.find(id);
-        return new HoldState(
-                backup.id().toString(), false, scope.repository().release(backup.manifest()));
+        var held = scope.repository().release(backup.manifest());
+        if (scope.secondary().isPresent() && scope.isConfiguredStore()) {
+            try (var secondary =
+                    ClusterStore.open(scope.stateDirectory(), cluster, scope.secondary())) {
+                held |= secondary.repository().release(backup.manifest());
+            } catch (OperatorException failed) {
+                throw failed.withUnchanged(
+                                "The backup is released in the backup store, but not in the"
+                                        + " secondary store.")
+                        .withRemedy(
+                                "quorate backup release %s -c %s%s"
+                                        .formatted(
+                                                backup.id(),
+                                                scope.name(),
+                                                ShellText.arguments(
+                                                        scope.secondary()
+                                                                .orElseThrow()
+                                                                .arguments())));
+            }
+        }
+        return new HoldState(backup.id().toString(), false, held);
     }
 
     /// Returns the revisions that can be restored from the store.

@@ -13,8 +13,6 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /// The open backup store of a cluster: the one in its spec, or the default store in the state
@@ -66,21 +64,6 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     /// Opens the archive.
     public ChangeLog log(Cluster cluster) throws IOException {
         return ChangeLog.of(store, cluster);
-    }
-
-    /// Returns the command-line options that select a store.
-    public static List<String> arguments(StoreAddress address) {
-        var arguments = new ArrayList<>(List.of("--store", address.toString()));
-        if (address instanceof StoreAddress.S3(_, _, var s3)) {
-            s3.endpoint()
-                    .ifPresent(url -> arguments.addAll(List.of("--s3-endpoint", url.toString())));
-            s3.region().ifPresent(region -> arguments.addAll(List.of("--s3-region", region)));
-            if (s3.pathStyle()) {
-                arguments.add("--s3-path-style");
-            }
-            s3.caFile().ifPresent(file -> arguments.addAll(List.of("--s3-ca", file.toString())));
-        }
-        return arguments;
     }
 
     /// Returns the retention policy in the cluster's spec.

@@ -41,6 +41,7 @@ public record Condition(
         UNREACHABLE("Unreachable", Severity.CRITICAL),
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),
         ALARM("Alarm", Severity.CRITICAL),
+        BACKUPS_MISSING("BackupsMissing", Severity.CRITICAL),
         RPO_MISSED("RpoMissed", Severity.CRITICAL),
         RTO_MISSED("RtoMissed", Severity.CRITICAL),
         DATA_MISMATCH("DataMismatch", Severity.DEGRADED),
@@ -54,6 +55,7 @@ public record Condition(
         JOB_FAILING("JobFailing", Severity.WARNING),
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
         DRILL_FAILED("DrillFailed", Severity.WARNING),
+        SECONDARY_FAILING("SecondaryFailing", Severity.WARNING),
         ESCROW_OUTDATED("EscrowOutdated", Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
         HOOK_FAILING("HookFailing", Severity.WARNING),
@@ -116,7 +118,8 @@ public record Condition(
     /// Returns whether backups fail or may not be restorable.
     public boolean concernsBackups() {
         return switch (type) {
-            case RPO_MISSED, STORE_UNREACHABLE, ARCHIVE_FAILING, DRILL_FAILED -> true;
+            case BACKUPS_MISSING, RPO_MISSED, STORE_UNREACHABLE, ARCHIVE_FAILING, DRILL_FAILED ->
+                    true;
             case JOB_FAILING -> !subject.equals(JobType.DEFRAG.text());
             default -> false;
         };

@@ -83,7 +83,9 @@ public record DaemonInstaller(AppContext app) {
                     clusters.add(name);
                     usesS3 |=
                             ClusterStore.address(app.stateDirectory(), cluster)
-                                    instanceof StoreAddress.S3;
+                                            instanceof StoreAddress.S3
+                                    || cluster.spec().backup().secondary().orElse(null)
+                                            instanceof StoreAddress.S3;
                 }
             }
         }

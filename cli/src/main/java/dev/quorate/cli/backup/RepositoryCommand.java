@@ -40,7 +40,7 @@ abstract class RepositoryCommand extends BaseCommand {
                             + " cluster's own key");
         }
         return BackupScope.openForWriting(
-                app(), option.required(), store.address(spec.commandLine()));
+                app(), option.required(), store.addressForWriting(spec.commandLine()));
     }
 
     /// Suggests a command for the same store.

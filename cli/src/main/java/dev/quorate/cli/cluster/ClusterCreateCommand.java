@@ -12,6 +12,7 @@ import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +94,13 @@ public final class ClusterCreateCommand extends ChangeCommand {
         var plan = creator.plan(request, change.lockTimeout(), terminal);
         new ServerCheck(app(), new Servers(plan.spec(), source.file))
                 .requireForNewCluster(terminal);
+        var backup = plan.spec().backup();
+        if (backup.recipients().isEmpty()
+                && backup.store().orElse(null) instanceof StoreAddress.S3 store) {
+            terminal.note(
+                    "warning: backups in %s are not encrypted, and they contain every secret in etcd; set backup.encryption.recipients to a key from age-keygen"
+                            .formatted(store));
+        }
         if (change.dryRun) {
             var dryRun = creator.dryRun(plan);
             var summary =

@@ -63,7 +63,8 @@ class RecoveryStatusTest {
             assertThat(recovery.rpo()).isEqualTo(Duration.ofMinutes(suspect ? 305 : 5));
             assertThat(
                             StatusView.backups(
-                                    new ClusterStatus.BackupTarget("s3://etcd-backups", true),
+                                    new ClusterStatus.BackupTarget(
+                                            "s3://etcd-backups", true, "unknown"),
                                     recovery))
                     .startsWith(
                             "s3://etcd-backups/dev, encrypted; last " + (suspect ? "5h" : "5m"));
@@ -103,6 +104,7 @@ class RecoveryStatusTest {
                             Optional.empty(),
                             Optional.of(heartbeat),
                             List.of(),
+                            Optional.empty(),
                             Optional.empty(),
                             now);
 
@@ -182,6 +184,7 @@ class RecoveryStatusTest {
                             Optional.of(summary),
                             Optional.empty(),
                             List.of(),
+                            Optional.empty(),
                             Optional.empty(),
                             now);
 

@@ -1,5 +1,6 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -11,12 +12,16 @@ import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.EncodingType;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -54,6 +59,9 @@ final class S3Bucket implements AutoCloseable {
     private final String prefix;
     private final StoreSettings settings;
     private final S3Failures failures;
+    private final @Nullable String kmsKeyId;
+    private final @Nullable ServerSideEncryption encryption;
+    private final @Nullable String storageClass;
     private final S3Connection connection;
     private final ReentrantLock lock = new ReentrantLock();
     private Optional<S3Client> completionClient = Optional.empty();
@@ -65,6 +73,9 @@ final class S3Bucket implements AutoCloseable {
         this.prefix = address.prefix().isEmpty() ? "" : address.prefix() + "/";
         this.settings = settings;
         this.failures = connection.failures();
+        this.kmsKeyId = address.options().kmsKeyId().orElse(null);
+        this.encryption = kmsKeyId == null ? null : ServerSideEncryption.AWS_KMS;
+        this.storageClass = address.options().storageClass().orElse(null);
     }
 
     /// Lists one page of at most `keysMax` objects under a folder.
@@ -79,6 +90,23 @@ final class S3Bucket implements AutoCloseable {
                                         .prefix(prefix + folder)
                                         .continuationToken(continuation)
                                         .maxKeys(keysMax)));
+    }
+
+    /// Lists one page of the versions and delete markers whose names have the given prefix.
+    ListObjectVersionsResponse versions(
+            String namePrefix, @Nullable String keyMarker, @Nullable String versionMarker)
+            throws IOException {
+        var request =
+                ListObjectVersionsRequest.builder().bucket(bucket).prefix(prefix + namePrefix);
+        request.keyMarker(keyMarker).versionIdMarker(versionMarker);
+        // XML cannot represent every key, and an attacker chooses some.
+        request.encodingType(EncodingType.URL);
+        return call(
+                S3Operation.LIST_VERSIONS, "", () -> client.listObjectVersions(request.build()));
+    }
+
+    StoreProtection protection() throws IOException {
+        return call(S3Operation.LIST, "", new BucketSettings(client, bucket)::protection);
     }
 
     /// Lists the top-level folders without the objects in them.
@@ -122,20 +150,22 @@ final class S3Bucket implements AutoCloseable {
     }
 
     /// @throws NoSuchFileException if the object does not exist
-    ResponseInputStream<GetObjectResponse> get(String name, long offset) throws IOException {
-        var request = GetObjectRequest.builder().bucket(bucket).key(prefix + name);
+    ResponseInputStream<GetObjectResponse> get(String name, @Nullable String version, long offset)
+            throws IOException {
+        var request =
+                GetObjectRequest.builder().bucket(bucket).key(prefix + name).versionId(version);
         if (offset > 0) {
             request.range("bytes=%d-".formatted(offset));
         }
         var found =
                 call(
-                        S3Operation.GET,
+                        version == null ? S3Operation.GET : S3Operation.GET_VERSION,
                         name,
                         () -> {
                             try {
                                 return Optional.of(client.getObject(request.build()));
                             } catch (S3Exception e) {
-                                if (S3Failures.code(e).equals("NoSuchKey")) {
+                                if (S3Failures.code(e).matches("NoSuchKey|NoSuchVersion")) {
                                     return Optional.<ResponseInputStream<GetObjectResponse>>empty();
                                 }
                                 throw e;
@@ -152,7 +182,12 @@ final class S3Bucket implements AutoCloseable {
                 () ->
                         client.putObject(
                                 request -> {
-                                    request.bucket(bucket).key(prefix + name).contentMD5(digest);
+                                    request.bucket(bucket)
+                                            .key(prefix + name)
+                                            .contentMD5(digest)
+                                            .serverSideEncryption(encryption)
+                                            .ssekmsKeyId(kmsKeyId)
+                                            .storageClass(storageClass);
                                     if (ifAbsent) {
                                         request.ifNoneMatch(ANY);
                                     }
@@ -169,8 +204,12 @@ final class S3Bucket implements AutoCloseable {
                 S3Operation.PUT,
                 name,
                 () ->
-                        client.createMultipartUpload(
-                                        request -> request.bucket(bucket).key(prefix + name))
+                        client.createMultipartUpload(request ->
+                                        request.bucket(bucket)
+                                                .key(prefix + name)
+                                                .serverSideEncryption(encryption)
+                                                .ssekmsKeyId(kmsKeyId)
+                                                .storageClass(storageClass))
                                 .uploadId());
     }
 

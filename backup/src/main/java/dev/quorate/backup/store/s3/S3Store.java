@@ -12,6 +12,7 @@ import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.PutResult.AlreadyExists;
 import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.backup.store.StoreCapabilities;
+import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.io.ContentDigest;
@@ -166,7 +167,7 @@ public final class S3Store implements BackupStore {
             checkOffset(offset <= bytes, offset, key);
         }
         checkOffset(offset >= 0, offset, key);
-        return S3Download.open(bucket, key.text(), offset, settings.attempts());
+        return S3Download.open(bucket, key.text(), null, offset, settings.attempts());
     }
 
     private static void checkOffset(boolean inside, long offset, ObjectKey key) {
@@ -248,6 +249,11 @@ public final class S3Store implements BackupStore {
                 "%s/%s was uploaded, but the store does not return it".formatted(address, key),
                 "No other object was changed.",
                 "run the command again");
+    }
+
+    @Override
+    public StoreProtection protection() throws IOException {
+        return bucket.protection();
     }
 
     @Override

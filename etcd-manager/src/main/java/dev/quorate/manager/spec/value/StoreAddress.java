@@ -1,9 +1,14 @@
 package dev.quorate.manager.spec.value;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -14,6 +19,57 @@ public sealed interface StoreAddress {
     /// can have the same name.
     default String identity() {
         return toString();
+    }
+
+    /// Returns the command-line options that select this store.
+    default List<String> arguments() {
+        var arguments = new ArrayList<>(List.of("--store", toString()));
+        if (this instanceof S3(_, _, var s3)) {
+            s3.endpoint()
+                    .ifPresent(url -> arguments.addAll(List.of("--s3-endpoint", url.toString())));
+            s3.region().ifPresent(region -> arguments.addAll(List.of("--s3-region", region)));
+            if (s3.pathStyle()) {
+                arguments.add("--s3-path-style");
+            }
+            s3.caFile().ifPresent(file -> arguments.addAll(List.of("--s3-ca", file.toString())));
+            s3.profile().ifPresent(name -> arguments.addAll(List.of("--s3-profile", name)));
+            s3.kmsKeyId().ifPresent(id -> arguments.addAll(List.of("--s3-kms-key-id", id)));
+            s3.storageClass()
+                    .ifPresent(name -> arguments.addAll(List.of("--s3-storage-class", name)));
+            s3.time().ifPresent(time -> arguments.addAll(List.of("--store-time", time.toString())));
+        }
+        return arguments;
+    }
+
+    /// Returns the time as of which the store is read. Such a store is read-only.
+    default Optional<Instant> time() {
+        return Optional.empty();
+    }
+
+    /// Returns the address of the store as it was at a time, or as it is now.
+    ///
+    /// @throws OperatorException (bad input) for a time and a store without versions
+    default StoreAddress asOf(Optional<Instant> time) {
+        if (time.isPresent()) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.STORE_NOT_VERSIONED,
+                    "cannot read %s as of an earlier time: a directory has no versions"
+                            .formatted(this),
+                    "Nothing was changed.",
+                    "run the command without --store-time");
+        }
+        return this;
+    }
+
+    /// Returns the error for an attempt to write to a store that has a [#time].
+    default OperatorException readOnly() {
+        return new OperatorException(
+                Failure.BAD_INPUT,
+                ErrorCode.USAGE,
+                "--store-time is read-only, but this command writes to %s".formatted(this),
+                "Nothing was changed.",
+                "run the command without --store-time");
     }
 
     /// A directory on this machine.
@@ -39,7 +95,30 @@ public sealed interface StoreAddress {
     record S3(String bucket, String prefix, Options options) implements StoreAddress {
         @Override
         public String identity() {
-            return this + options.endpoint().map(server -> " at " + server).orElse("");
+            return this
+                    + options.endpoint().map(server -> " at " + server).orElse("")
+                    + time().map(time -> " as of " + time).orElse("");
+        }
+
+        @Override
+        public Optional<Instant> time() {
+            return options.time();
+        }
+
+        @Override
+        public StoreAddress asOf(Optional<Instant> time) {
+            return new S3(
+                    bucket,
+                    prefix,
+                    new Options(
+                            options.endpoint,
+                            options.region,
+                            options.pathStyle,
+                            options.caFile,
+                            options.profile,
+                            options.kmsKeyId,
+                            options.storageClass,
+                            time));
         }
 
         @Override
@@ -53,16 +132,58 @@ public sealed interface StoreAddress {
     /// @param endpoint scheme, host and port only
     /// @param pathStyle true to put the bucket in the URL path instead of the host name
     /// @param caFile a PEM file of CA certificates to trust instead of the JDK's
+    /// @param profile the AWS profile, which takes precedence over the `AWS_*` variables
+    /// @param kmsKeyId the KMS key with which the server encrypts new objects
+    /// @param storageClass the storage class of new objects
+    /// @param time see [StoreAddress#time]; never part of a spec
     record Options(
             Optional<URI> endpoint,
             Optional<String> region,
             boolean pathStyle,
-            Optional<Path> caFile) {
+            Optional<Path> caFile,
+            Optional<String> profile,
+            Optional<String> kmsKeyId,
+            Optional<String> storageClass,
+            Optional<Instant> time) {
         public static final Options NONE =
                 new Options(Optional.empty(), Optional.empty(), false, Optional.empty());
 
         private static final Pattern LOOPBACK =
                 Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
+
+        public Options(
+                Optional<URI> endpoint,
+                Optional<String> region,
+                boolean pathStyle,
+                Optional<Path> caFile) {
+            this(
+                    endpoint,
+                    region,
+                    pathStyle,
+                    caFile,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
+        }
+
+        /// Validates and sets the profile and the settings of new objects.
+        ///
+        /// @throws OperatorException (bad input) if a value is invalid
+        public Options with(
+                Optional<String> profile,
+                Optional<String> kmsKeyId,
+                Optional<String> storageClass) {
+            return new Options(
+                    endpoint,
+                    region,
+                    pathStyle,
+                    caFile,
+                    profile.map(StoreAddressParser::profile),
+                    kmsKeyId.map(StoreAddressParser::kmsKeyId),
+                    storageClass.map(StoreAddressParser::storageClass),
+                    time);
+        }
 
         /// Returns true if traffic to the store leaves this machine without TLS.
         public boolean isRemotePlaintext() {

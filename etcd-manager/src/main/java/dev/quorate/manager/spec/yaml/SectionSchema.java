@@ -103,6 +103,7 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     List.of(
                             "store",
                             "s3",
+                            "secondary",
                             "snapshots",
                             "archive",
                             "encryption",
@@ -149,8 +150,21 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
     public static final SectionSchema S3 =
             new SectionSchema(
                     "spec.backup.s3",
-                    List.of("endpoint", "region", "pathStyle", "caFile"),
+                    List.of(
+                            "endpoint",
+                            "region",
+                            "pathStyle",
+                            "caFile",
+                            "profile",
+                            "kmsKeyId",
+                            "storageClass"),
                     Map.of());
+
+    public static final SectionSchema SECONDARY =
+            new SectionSchema("spec.backup.secondary", List.of("enabled", "store", "s3"), Map.of());
+
+    public static final SectionSchema SECONDARY_S3 =
+            new SectionSchema("spec.backup.secondary.s3", S3.keys(), Map.of());
 
     public static final SectionSchema RETENTION =
             new SectionSchema(
@@ -173,6 +187,8 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     GRACE,
                     BACKUP,
                     S3,
+                    SECONDARY,
+                    SECONDARY_S3,
                     SNAPSHOTS,
                     ARCHIVE,
                     ENCRYPTION,
