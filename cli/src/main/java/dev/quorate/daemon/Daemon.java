@@ -101,7 +101,8 @@ public final class Daemon {
             }
         } catch (IOException | UncheckedIOException | OperatorException problem) {
             if (problem instanceof OperatorException refused
-                    && refused.code() != ErrorCode.STATE_UNAVAILABLE) {
+                    && refused.code() != ErrorCode.STATE_UNAVAILABLE
+                    && refused.code() != ErrorCode.STATE_NOT_AUTHENTIC) {
                 throw refused;
             }
             if (!lastProblem.equals(problem.toString())) {

@@ -30,7 +30,7 @@ class ReliabilityTableTest {
     private final Repository repository = Repository.current();
 
     @ParameterizedTest
-    @ValueSource(strings = {RELIABILITY, PEER_FAULTS})
+    @ValueSource(strings = {RELIABILITY, PEER_FAULTS, "docs/SECURITY.md"})
     void everyRowRefersToExistingTests(String page) {
         var tests = tests();
         var missing = new ArrayList<String>();
@@ -42,6 +42,7 @@ class ReliabilityTableTest {
                             .forEach(name -> missing.add(row + ": " + name));
                 });
 
+        assertThat(rows(page)).isNotEmpty();
         assertThat(missing).isEmpty();
     }
 

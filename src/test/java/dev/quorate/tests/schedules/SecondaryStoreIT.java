@@ -319,4 +319,18 @@ class SecondaryStoreIT {
                         "planted.json",
                         "verify -c prod --store %s --all --trust".formatted(source));
     }
+
+    @Test
+    @Tag("full")
+    void doesNotCopyToTheMountPointOfAnUnmountedSecondary() throws Exception {
+        var cluster = create();
+        cluster.scheduled().startDaemon(Ports.free());
+        cluster.scheduled().awaitArchived("first");
+        cluster.awaitCopy();
+
+        Files.move(root.resolve("second/prod"), root.resolve("unmounted"));
+
+        awaitStatus(cluster, "the disk is not mounted");
+        assertThat(root.resolve("second")).isEmptyDirectory();
+    }
 }

@@ -64,7 +64,9 @@ class StateClusterIT {
                     List.of(
                             "data/clusters/attacked/cluster.yaml",
                             "data/clusters/attacked/record.json",
-                            "locks/clusters/attacked/records/leader")) {
+                            "locks/clusters/attacked/records/leader",
+                            "data/daemons/x",
+                            "locks/daemons/x/leader")) {
                 quorate.succeed("etcdctl", "-c", "state", "put", "/quorate/" + key, "forged");
             }
             shared.run("backup", "now", "-c", "attacked").expect(13);

@@ -296,6 +296,14 @@ class RansomwareIT {
         assertThat(loss()).containsPattern("backup \\d{8}T");
         run("backup accept-loss -c prod --yes").expect(0);
         assertThat(run("backup accept-loss -c prod").out()).contains("Nothing is missing");
+
+        var data = keys("prod/snapshots/").stream().filter(key -> key.contains("/data.")).toList();
+        data.forEach(key ->
+                server.admin()
+                        .putObject(
+                                request -> request.bucket(BUCKET).key(key),
+                                RequestBody.fromString("x")));
+        assertThat(awaitLoss()).containsPattern("backup \\d{8}T");
     }
 
     @Test

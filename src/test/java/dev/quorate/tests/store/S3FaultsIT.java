@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.format.StoredInput;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -456,5 +458,21 @@ class S3FaultsIT {
                         List.of("Location: " + server.endpoint() + "/backups")));
 
         assertFails(() -> open().list(""), ErrorCode.STORE_REGION_WRONG, "307");
+    }
+
+    /// S3 answers both GET and HEAD with 400 for an object that has a customer's key (SSE-C).
+    @Test
+    void objectEncryptedWithAForeignKeyIsUnreadableAndNoOutage() throws Exception {
+        try (var store = open()) {
+            var _ = store.put(KEY, out -> out.write(new byte[3]), PutCondition.ALWAYS);
+            injectFault(
+                    100,
+                    request -> request.target().endsWith("/prod/data"),
+                    _ -> new Action.Answer(400, "InvalidRequest"));
+
+            assertThat(store.find(KEY).orElseThrow().bytes()).isEqualTo(3);
+            assertThatThrownBy(() -> StoredInput.open(store, KEY, 0))
+                    .isInstanceOf(UnreadableException.class);
+        }
     }
 }

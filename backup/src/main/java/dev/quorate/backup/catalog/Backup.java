@@ -17,7 +17,7 @@ import java.util.Optional;
 /// @param verifications the relevant verification records signed by the manifest's key: the newest
 ///   overall and the newest of each level
 /// @param held whether a hold exempts the backup from retention
-/// @param complete whether the data object exists, intact or not
+/// @param complete whether the data object exists with the signed size, intact or not
 public record Backup(
         Manifest manifest,
         SignatureStatus signatureStatus,

@@ -260,8 +260,11 @@ public final class CatalogReader {
     /// up directly.
     private boolean hasData(BackupFolder found, Manifest manifest) throws IOException {
         var data = layout.data(manifest);
-        return found.parts().values().stream().anyMatch(part -> part.key().equals(data))
-                || store.find(data).isPresent();
+        var listed =
+                found.parts().values().stream().filter(part -> part.key().equals(data)).findAny();
+        return (listed.isPresent() ? listed : store.find(data))
+                .filter(object -> object.bytes() == manifest.stored().bytes())
+                .isPresent();
     }
 
     private List<VerificationRecord> verifications(

@@ -28,10 +28,10 @@ import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.TreeMap;
 
 /// Reads, writes and counts the objects of one run of [RepositoryCopy]. The source's listings are
 /// streamed, so that objects that an attacker adds there take no memory.
@@ -48,7 +48,10 @@ final class CopyPass {
     final RepositoryLayout layout;
     final VerifyingKey trusted;
     private final RepositoryCopy.Context context;
-    private final NavigableSet<String> present = new TreeSet<>();
+
+    /// The size of each object in the target.
+    private final NavigableMap<String, Long> present = new TreeMap<>();
+
     private final List<String> examples = new ArrayList<>();
     private long rejected;
     private long bytes;
@@ -76,7 +79,8 @@ final class CopyPass {
 
     void listTarget() throws IOException {
         try (var listed = target.list(layout.cluster() + "/")) {
-            listed.limit(TARGET_OBJECTS_MAX + 1L).forEach(at -> present.add(at.key().text()));
+            listed.limit(TARGET_OBJECTS_MAX + 1L)
+                    .forEach(at -> present.put(at.key().text(), at.bytes()));
         }
         if (present.size() > TARGET_OBJECTS_MAX) {
             throw new OperatorException(
@@ -91,12 +95,12 @@ final class CopyPass {
 
     /// Returns whether the target has an object.
     boolean has(ObjectKey key) {
-        return present.contains(key.text());
+        return present.containsKey(key.text());
     }
 
     /// Returns the target's keys that start with a prefix.
     SortedSet<String> keys(String prefix) {
-        return present.subSet(prefix, prefix + Character.MAX_VALUE);
+        return present.navigableKeySet().subSet(prefix, prefix + Character.MAX_VALUE);
     }
 
     /// Runs a step for each object in a folder of the source.
@@ -127,6 +131,11 @@ final class CopyPass {
             return;
         }
         try {
+            // One side was overwritten. Only content that verifies can replace the target's.
+            if (present.getOrDefault(object.key().text(), object.bytes()) != object.bytes()
+                    && inTarget(object.key()).isEmpty()) {
+                present.remove(object.key().text());
+            }
             step.run(object);
         } catch (NoSuchFileException _) {
             // It was pruned or merged after it was listed.
@@ -213,7 +222,7 @@ final class CopyPass {
                     "The source is unchanged, and the objects copied so far are kept.",
                     "check the target, then run the same command again");
         }
-        present.add(key.text());
+        present.put(key.text(), expected.bytes());
         objects++;
         bytes += expected.bytes();
     }

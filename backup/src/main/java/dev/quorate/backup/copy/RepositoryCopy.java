@@ -44,12 +44,15 @@ import java.util.Optional;
 public record RepositoryCopy(
         BackupStore source, BackupStore target, String cluster, VerifyingKey trusted) {
     /// @param signer signs the target's own gap records; empty on a machine without the state
+    /// @param secondary whether to skip the backups that the target has pruned. Its record also
+    ///   covers older backups that it never had, so any other target must receive them.
     /// @param expected what the source is known to have received before this run
     /// @param rejected the problems of objects that failed verification in earlier runs, which are
     ///   not downloaded again; this run adds to it
     /// @param before checked before each write
     public record Context(
             Optional<SigningKey> signer,
+            boolean secondary,
             HighWatermark expected,
             Map<StoredObject, String> rejected,
             ScratchDirectory scratch,
@@ -220,7 +223,9 @@ public record RepositoryCopy(
                 backup(pass, place, Optional.of(hold), context);
             }
         } else if (place.name().equals(RepositoryLayout.MANIFEST) && !complete) {
-            if (!pruned.containsKey(lineage) && pass.has(layout.pruned(lineage))) {
+            if (context.secondary()
+                    && !pruned.containsKey(lineage)
+                    && pass.has(layout.pruned(lineage))) {
                 pruned.put(lineage, PrunedBackups.read(target, layout, lineage, trusted));
             }
             var record = pruned.get(lineage);

@@ -40,7 +40,10 @@ public record BackupId(Instant takenAt, long revision) implements Comparable<Bac
     /// Parses the name of a backup's folder. Returns empty if the name is not valid.
     public static Optional<BackupId> ofFolder(String name) {
         var form = FOLDER.matcher(name);
-        return form.matches() ? of(form.group(2), form.group(1)) : Optional.empty();
+        // The parser reads November 31 as November 30, which would give a backup two folders.
+        return form.matches()
+                ? of(form.group(2), form.group(1)).filter(id -> id.folder().equals(name))
+                : Optional.empty();
     }
 
     private static Optional<BackupId> of(String stamp, String revision) {

@@ -62,6 +62,9 @@ public final class ChangeLog {
     /// Limits the names that are kept to find the newest segment, because anyone can add some.
     private static final int CANDIDATES_MAX = 1000;
 
+    /// Allows for several archivers that wrote the same revisions.
+    private static final int COPIES_MAX = 8;
+
     private static final int UPLOAD_BUFFER_BYTES = 64 << 10;
 
     private final BackupStore store;
@@ -157,6 +160,14 @@ public final class ChangeLog {
                     one -> fetcher.readFooter(one.key(), one.place(), one.bytes(), cache),
                     footer -> {
                         switch (footer) {
+                            case FooterResult.Usable(var entry) when isSurplus(entry, entries) -> {
+                                unusable.add(
+                                        new Unusable(
+                                                entry.key(),
+                                                "is one of too many copies of a segment"));
+                                cache.ifPresent(known ->
+                                        known.forget(entry.key(), entry.segment().objectBytes()));
+                            }
                             case FooterResult.Usable(var entry) -> entries.add(entry);
                             case FooterResult.Rejected(var why, _) -> unusable.add(why);
                             case FooterResult.Gone _ -> {}
@@ -170,6 +181,18 @@ public final class ChangeLog {
                                 .collect(Collectors.toSet())));
         var gaps = gaps(unusable::add);
         return new LogCatalog(layout.cluster(), entries, gaps, unusable.list());
+    }
+
+    /// A footer does not show whether the checksum in its name is right, so an authentic segment
+    /// can be stored under any number of names. A listing has them next to each other.
+    private static boolean isSurplus(Entry entry, List<Entry> earlier) {
+        return earlier.reversed().stream()
+                        .takeWhile(other ->
+                                other.lineage().equals(entry.lineage())
+                                        && other.first() == entry.first()
+                                        && other.last() == entry.last())
+                        .count()
+                >= COPIES_MAX;
     }
 
     private List<Gap> gaps(Consumer<Unusable> unusable) throws IOException {

@@ -65,6 +65,10 @@ final class SegmentCache {
         fresh.put(new Key(key.text(), bytes), footer);
     }
 
+    void forget(ObjectKey key, long bytes) {
+        fresh.remove(new Key(key.text(), bytes));
+    }
+
     /// Writes the added footers to the file.
     ///
     /// @param listed the keys in the store; other entries are dropped when the file is compacted

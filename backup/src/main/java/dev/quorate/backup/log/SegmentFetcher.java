@@ -71,7 +71,7 @@ final class SegmentFetcher {
         try {
             var cached =
                     cache.flatMap(known -> known.find(key, size)).flatMap(SegmentFetcher::decoded);
-            var segment = cached.isPresent() ? cached.get() : footer(key, size, cache);
+            var segment = cached.isPresent() ? cached.get() : footer(key, location, size, cache);
             SegmentFile.requireName(segment, size, location.lineage(), location.name());
             SegmentFile.requireSigner(segment, trusted);
             return new FooterResult.Usable(new LogCatalog.Entry(key, location.name(), segment));
@@ -92,13 +92,18 @@ final class SegmentFetcher {
         }
     }
 
-    private Segment footer(ObjectKey key, long size, Optional<SegmentCache> cache)
+    private Segment footer(
+            ObjectKey key,
+            RepositoryLayout.SegmentLocation location,
+            long size,
+            Optional<SegmentCache> cache)
             throws IOException {
         try {
             long from = Math.max(0, size - SegmentFormat.FOOTER_BYTES_MAX);
             var tail = read(key, from, SegmentFormat.FOOTER_BYTES_MAX);
             var segment = SegmentFooter.decode(tail);
             SegmentFile.requireSigner(segment, trusted);
+            SegmentFile.requireName(segment, size, location.lineage(), location.name());
             if (cache.isPresent()) {
                 int length = SegmentFooter.length(tail);
                 cache.get()

@@ -156,8 +156,8 @@ public record LatestBackup(
 
     /// Prevents the empty mount point of an unmounted disk from being used as a new store.
     ///
-    /// @throws OperatorException if the last backup went to this directory and the cluster's folder
-    ///   no longer exists
+    /// @throws OperatorException if the last backup or copy went to this directory and the
+    ///   cluster's folder no longer exists
     public static void requireFolder(StoredClusterState state, StoreAddress address)
             throws IOException {
         if (!(address instanceof StoreAddress.Directory(var root))
@@ -170,12 +170,15 @@ public record LatestBackup(
                         .filter(latest ->
                                 latest.location()
                                         .startsWith("%s/%s/".formatted(address, state.name())));
-        if (lost.isPresent()) {
+        if (lost.isPresent() || SecondaryStatus.read(state, address).currentAsOf().isPresent()) {
             throw new OperatorException(
                     Failure.STORE_UNREACHABLE,
                     ErrorCode.STORE_NOT_MOUNTED,
-                    "%s is missing, although backup %s was stored there: the disk is not mounted, or all backups were deleted"
-                            .formatted(folder, lost.get().id()),
+                    "%s is missing, although %s stored there: the disk is not mounted, or all backups were deleted"
+                            .formatted(
+                                    folder,
+                                    lost.map(latest -> "backup %s was".formatted(latest.id()))
+                                            .orElse("copies were")),
                     "Nothing was stored.",
                     "findmnt -T %s  # check the mount, mount the disk, then run the command again\nmkdir -m 700 -p %s  # only to start over with an empty repository"
                             .formatted(root, folder));

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.backup.archiver.MergedSegmentCleaner;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.BackupId;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
@@ -78,6 +79,7 @@ class RepositoryCopyTest {
     private BackupStore target;
     private Manifest base;
     private List<LocalSegment> segments;
+    private boolean secondary = true;
     private HighWatermark expected = HighWatermark.NONE;
     private final Map<StoredObject, String> rejected = new HashMap<>();
 
@@ -111,6 +113,7 @@ class RepositoryCopyTest {
                 .run(
                         new RepositoryCopy.Context(
                                 Optional.of(key),
+                                secondary,
                                 expected,
                                 rejected,
                                 ScratchDirectory.at(root.resolve("scratch")),
@@ -546,5 +549,49 @@ class RepositoryCopyTest {
 
         var trusted = backups().successions().trust(List.of(next.verifyingKey().fingerprint()));
         assertThat(backups().catalog().latest(trusted.orElseThrow())).isPresent();
+    }
+
+    @Test
+    void targetThatIsNotTheSecondaryReceivesBackupsOlderThanItsPrunedOnes() throws Exception {
+        source.snapshot(NOON.plusSeconds(20));
+        source.snapshot(NOON.plusSeconds(5000));
+        var _ = copy();
+        assertThat(prune(target).backups()).hasSize(1);
+        var weekly = source.snapshot(NOON.plusSeconds(10));
+        secondary = false;
+
+        var _ = copy();
+
+        assertThat(backups().catalog().backups()).extracting(Backup::id).contains(weekly.id());
+    }
+
+    @Test
+    void replacesWhatWasOverwrittenInTheTarget() throws Exception {
+        clusterManifest("spec", 1);
+        escrow("keys", 1, 1);
+        var _ = copy();
+        for (var key : content(target).keySet()) {
+            StoredCluster.replace(root.resolve("copy").resolve(key), new byte[10]);
+        }
+
+        assertThat(copy().rejected()).isZero();
+
+        assertThat(content(target)).isEqualTo(content(source.store));
+    }
+
+    @Test
+    void catalogsKeepFewCopiesOfASegmentAndOneOfABackup() throws Exception {
+        var first = source.file(segments.getFirst());
+        for (int i = 0; i < 100; i++) {
+            StoredCluster.copy(
+                    first,
+                    Path.of(
+                            first.toString()
+                                    .replaceAll("\\w{8}\\.qlog", "%08d.qlog".formatted(i))));
+        }
+
+        assertThat(source.log.catalog().segments()).hasSize(segments.size() + 7);
+        assertThat(BackupId.ofFolder("%020d-20261130T000000.000Z".formatted(1))).isPresent();
+        assertThat(BackupId.ofFolder("%020d-20261131T000000.000Z".formatted(1))).isEmpty();
     }
 }

@@ -13,6 +13,7 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -88,6 +89,11 @@ public final class SecondaryCopier {
             var copied =
                     new CopyService(scope, automation.clock())
                             .copy(to, rejected, this::gate, ProgressListener.NONE);
+            if (to instanceof StoreAddress.Directory(var root)) {
+                // From now on, a missing folder means an unmounted disk, even if nothing was copied
+                // yet.
+                DurableFiles.directory(root.resolve(state.name()));
+            }
             save(
                     status.copied(
                             Optional.of(start).filter(_ -> copied.current()),

@@ -105,6 +105,10 @@ public record CopyService(BackupScope scope, InstantSource clock) {
                             .run(
                                     new RepositoryCopy.Context(
                                             signer,
+                                            scope.secondary()
+                                                    .filter(spec ->
+                                                            spec.identity().equals(to.identity()))
+                                                    .isPresent(),
                                             scope.highWatermark(),
                                             rejected,
                                             scope.scratch(),

@@ -47,7 +47,7 @@ record UnreachableRevisions(RestorableCatalog catalog, Range newest) {
                         ours().filter(backup -> !backup.complete()).map(Backup::id))
                 .filter(this::later)
                 .findFirst()
-                .map("backup %s is missing"::formatted);
+                .map("backup %s is missing or incomplete"::formatted);
     }
 
     /// Compares by time, because the backup may belong to another lineage. A later backup of the

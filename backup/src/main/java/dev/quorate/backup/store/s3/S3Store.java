@@ -19,6 +19,8 @@ import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DigestingOutput;
 import dev.quorate.manager.spec.value.StoreAddress;
 
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
@@ -198,8 +200,20 @@ public final class S3Store implements BackupStore {
     @Override
     public Optional<StoredObject> find(ObjectKey key) throws IOException {
         checkAccess();
-        return bucket.head(key.text())
-                .map(head -> new StoredObject(key, head.contentLength(), head.lastModified()));
+        try {
+            return bucket.head(key.text())
+                    .map(head -> new StoredObject(key, head.contentLength(), head.lastModified()));
+        } catch (OperatorException failed) {
+            // S3 refuses even HEAD for an object that a writer has encrypted with its own key
+            // (SSE-C).
+            if (!(failed.getCause() instanceof S3Exception answer && answer.statusCode() == 400)) {
+                throw failed;
+            }
+            return bucket.list(key.text(), null, 1).contents().stream()
+                    .filter(listed -> listed.key().endsWith(key.text()))
+                    .map(listed -> new StoredObject(key, listed.size(), listed.lastModified()))
+                    .findFirst();
+        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.quorate.manager.state.directory;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -14,6 +15,8 @@ import dev.quorate.manager.state.StateStamp;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.file.FileStateStore;
 
+import org.slf4j.LoggerFactory;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -38,12 +42,15 @@ public final class StateDirectory {
     static final String CLUSTERS = "clusters";
     private static final String DAEMONS = "daemons";
     static final String RETIRED = "retired";
+    private static final int WARNINGS_MAX = 20;
 
     private final Path root;
     private final StateStore store;
 
     /// The daemon opens a cluster for each task, and parsing its spec would take most of that time.
     private final Map<Path, ParsedSpec> specs = new ConcurrentHashMap<>();
+
+    private final Set<String> forgedDaemons = ConcurrentHashMap.newKeySet();
 
     private record ParsedSpec(StateStamp stamp, ClusterSpec spec) {}
 
@@ -145,7 +152,19 @@ public final class StateDirectory {
     }
 
     private Optional<Holder> registered(String id) throws IOException {
-        return store.locks(DAEMONS + "/" + id, () -> 0).holder(Role.LEADER);
+        try {
+            return store.locks(DAEMONS + "/" + id, () -> 0).holder(Role.LEADER);
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.STATE_NOT_AUTHENTIC) {
+                throw failed;
+            }
+            // One planted key must not stop every daemon.
+            if (forgedDaemons.size() < WARNINGS_MAX && forgedDaemons.add(id)) {
+                LoggerFactory.getLogger(StateDirectory.class)
+                        .warn("ignoring a daemon's registration: {}", failed.problem());
+            }
+            return Optional.empty();
+        }
     }
 
     /// Deletes the registrations of daemons that have exited.

@@ -28,7 +28,7 @@ inspect() {
             for segment in "$data"/member/wal/*.wal; do :; done
             if [ -e "$segment" ]; then
                 found=PRESENT
-                head -c 256 "$segment" | encoded wal
+                dd if="$segment" iflag=nofollow,nonblock bs=256 count=1 status=none | encoded wal
             elif ls "$data/member/wal" 2>&1 >/dev/null | grep -qv 'No such file or directory'; then
                 found=UNREADABLE
             fi
