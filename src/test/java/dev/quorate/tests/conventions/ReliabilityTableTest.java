@@ -24,7 +24,7 @@ class ReliabilityTableTest {
     private static final Pattern NAME = Pattern.compile("`(\\w+)\\.(\\w+)`");
     private static final Pattern TEST =
             Pattern.compile(
-                    "@(?:Test|ParameterizedTest)\\b(?:(?!@Test|@ParameterizedTest)[^;])*?"
+                    "@(?:Test|ParameterizedTest)\\b(?:(?!@Test|@ParameterizedTest)[\\s\\S])*?"
                             + "\\bvoid (\\w+)\\(");
 
     private final Repository repository = Repository.current();
@@ -87,7 +87,7 @@ class ReliabilityTableTest {
         var tests = new TreeSet<String>();
         for (Path source : repository.sources()) {
             var file = source.getFileName().toString();
-            if (file.endsWith("Test.java") || file.endsWith("IT.java")) {
+            if (file.matches(".*(Test|IT|Contract)\\.java")) {
                 var name = file.substring(0, file.length() - ".java".length());
                 TEST.matcher(Repository.read(source))
                         .results()

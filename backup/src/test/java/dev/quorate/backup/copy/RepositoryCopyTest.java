@@ -9,13 +9,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.backup.archiver.MergedSegmentCleaner;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.BackupId;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.TransferListener;
@@ -567,7 +567,6 @@ class RepositoryCopyTest {
 
     @Test
     void replacesWhatWasOverwrittenInTheTarget() throws Exception {
-        clusterManifest("spec", 1);
         escrow("keys", 1, 1);
         var _ = copy();
         for (var key : content(target).keySet()) {
