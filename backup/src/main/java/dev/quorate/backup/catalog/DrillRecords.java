@@ -4,7 +4,6 @@ import com.google.common.collect.Comparators;
 
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -66,11 +65,7 @@ public final class DrillRecords {
                 break;
             }
             try {
-                var json = SignedJson.read(SmallObject.read(store, key));
-                if (!json.signatureStatus().isSignedBy(trusted)) {
-                    continue;
-                }
-                var drill = DrillRecord.read(json.fields());
+                var drill = DrillRecord.read(SignedJson.readTrusted(store, key, trusted));
                 if (layout.drill(drill).equals(key)) {
                     drills.add(drill);
                 }

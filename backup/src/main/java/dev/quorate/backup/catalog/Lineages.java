@@ -4,7 +4,6 @@ import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -41,20 +40,15 @@ public final class Lineages {
         try (var objects = store.list(layout.lineages())) {
             for (var key : (Iterable<ObjectKey>) objects.map(StoredObject::key)::iterator) {
                 try {
-                    var json = SignedJson.read(SmallObject.read(store, key));
-                    var problem = json.signatureStatus().problem("the lineage manifest", trusted);
-                    if (problem.isPresent()) {
-                        untrusted.add(new Unreadable(key, problem.get()));
-                        continue;
-                    }
-                    var manifest = LineageManifest.read(json.fields());
+                    var manifest =
+                            LineageManifest.read(SignedJson.readTrusted(store, key, trusted));
                     if (layout.lineage(manifest.lineage()).equals(key)) {
                         manifests.add(manifest);
                     } else {
                         untrusted.add(new Unreadable(key, "stored under the wrong name"));
                     }
                 } catch (DocumentException | UnreadableException unusable) {
-                    untrusted.add(new Unreadable(key, "cannot be read: " + unusable.getMessage()));
+                    untrusted.add(new Unreadable(key, "cannot be used: " + unusable.getMessage()));
                 } catch (NoSuchFileException deleted) {
                     // Deleted after it was listed.
                 }

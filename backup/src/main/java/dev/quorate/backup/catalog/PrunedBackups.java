@@ -4,7 +4,6 @@ import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -43,10 +42,8 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
             BackupStore store, RepositoryLayout layout, LineageId lineage, VerifyingKey trusted)
             throws IOException {
         try {
-            var json = SignedJson.read(SmallObject.read(store, layout.pruned(lineage)));
-            var fields = json.fields();
-            return json.signatureStatus().isSignedBy(trusted)
-                            && fields.string("lineage").equals(lineage.text())
+            var fields = SignedJson.readTrusted(store, layout.pruned(lineage), trusted);
+            return fields.string("lineage").equals(lineage.text())
                     ? new PrunedBackups(
                             fields.time("takenAt"),
                             fields.number("revision", 0),

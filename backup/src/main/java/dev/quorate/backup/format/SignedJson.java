@@ -1,8 +1,11 @@
 package dev.quorate.backup.format;
 
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 
+import java.io.IOException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,6 +36,19 @@ public record SignedJson(JsonFields fields, SignatureStatus signatureStatus) {
         return new SignedJson(
                 fields,
                 signature == null ? new SignatureStatus.Unsigned() : check(fields, signature));
+    }
+
+    /// Reads a document of a store.
+    ///
+    /// @throws DocumentException if it is invalid, or the trusted key has not signed it
+    public static JsonFields readTrusted(BackupStore store, ObjectKey key, VerifyingKey trusted)
+            throws IOException {
+        var json = read(SmallObject.read(store, key));
+        var problem = json.signatureStatus().problem("the document", trusted);
+        if (problem.isPresent()) {
+            throw new DocumentException(problem.get());
+        }
+        return json.fields();
     }
 
     /// Returns a stored document in the form in which it was written.

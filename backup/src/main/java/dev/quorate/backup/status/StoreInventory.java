@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// What a cluster's repository must contain, kept in the state to detect deletions by others. The
+/// Lists the expected contents of a repository in the state, to detect deletions by others. The
 /// archive is recorded as revisions, so that merging segments changes nothing.
 ///
 /// @param store the identity of the store address

@@ -48,7 +48,7 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
         return app.releases().findCopy(cluster.record().uid(), version.line());
     }
 
-    /// Copies the binaries at adoption, if this machine has none. Only root does so unasked,
+    /// Copies the binaries at adoption, if this machine has none. Only root does so automatically,
     /// because other users would run them with their own access to the keys.
     public void copyIfMissing(EtcdVersion version, ProgressListener progress)
             throws IOException, InterruptedException {
