@@ -114,7 +114,8 @@ final class HelpLayout {
                                     new Group("Maintenance", "maintenance quarantine")),
                     "quorate backup",
                             List.of(
-                                    new Group("Snapshots", "now list show verify export import"),
+                                    new Group(
+                                            "Snapshots", "now list show verify copy export import"),
                                     new Group("Point-in-time recovery", "window log find archive"),
                                     new Group(
                                             "Schedules and retention",

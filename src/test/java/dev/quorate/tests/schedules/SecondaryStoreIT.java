@@ -90,6 +90,8 @@ class SecondaryStoreIT {
                 .containsPattern("Secondary +file://\\S+/second/prod;\\s+\\S+\\s+behind")
                 .doesNotContain("secondary store");
         assertThat(ScheduledCluster.metrics(port)).contains("quorate_secondary_lag_seconds");
+        assertThat(cluster.run("dr runbook -c prod").out())
+                .contains("Secondary store", there.strip());
         daemon.kill();
         var keys = " --trust %s --identity %s".formatted(fingerprint(), identity);
         DurableFiles.deleteTree(quorate.home().resolve("store"));

@@ -17,9 +17,10 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
     /// The reason for revisions that retention deleted. The text is part of the repository format.
     public static final String RETENTION = "removed by the retention policy";
 
-    /// The reason for the revision just before the first segment after a change of store. The text
-    /// is part of the repository format.
-    public static final String PREVIOUS_STORE = "archived to a previous backup store";
+    /// The reason for the revision just before the first segment after a change of store, and for
+    /// revisions that were pruned before they were copied. The text is part of the repository
+    /// format.
+    public static final String PREVIOUS_STORE = "archived only to another backup store";
 
     static final int FORMAT = 1;
 

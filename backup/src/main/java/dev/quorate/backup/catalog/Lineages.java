@@ -48,7 +48,7 @@ public final class Lineages {
                         untrusted.add(new Unreadable(key, "stored under the wrong name"));
                     }
                 } catch (DocumentException | UnreadableException unusable) {
-                    untrusted.add(new Unreadable(key, "cannot be used: " + unusable.getMessage()));
+                    untrusted.add(new Unreadable(key, String.valueOf(unusable.getMessage())));
                 } catch (NoSuchFileException deleted) {
                     // Deleted after it was listed.
                 }

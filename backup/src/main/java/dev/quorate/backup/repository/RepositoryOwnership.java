@@ -112,7 +112,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         if (untrusted.isPresent() || store.find(layout.clusterManifest()).isEmpty()) {
             var all = new CatalogReader(store, layout, Optional.of(own)).read().backups();
             if (all.stream().noneMatch(at -> at.signatureStatus().isSignedBy(own))) {
-                clusterManifest()
+                (isOverwritten() ? Optional.<ClusterManifest.Found>empty() : clusterManifest())
                         .map(found -> Stream.of(found.manifest().uid()))
                         .orElseGet(() -> all.stream().map(at -> at.manifest().clusterUid()))
                         .filter(other -> !other.equals(uid))
@@ -121,6 +121,20 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
             }
         }
         return untrusted;
+    }
+
+    /// Garbage claims nothing. A document in a newer format, or one that the store does not return,
+    /// may be another cluster's.
+    private boolean isOverwritten() throws IOException {
+        try {
+            return !(SignedJson.read(SmallObject.read(store, layout.clusterManifest()))
+                            .signatureStatus()
+                    instanceof SignatureStatus.Signed);
+        } catch (DocumentException _) {
+            return true;
+        } catch (NoSuchFileException | UnreadableException _) {
+            return false;
+        }
     }
 
     private void refuse(String other, String uid) {
@@ -140,7 +154,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
                 ErrorCode.STORE_DOCUMENT_DAMAGED,
                 "cannot read %s: %s".formatted(layout.clusterManifest(), damaged.getMessage()),
                 "Nothing was changed.",
-                "restore the object from a copy or an earlier version\nquorate backup list -c %s  # the backups are usable without it"
+                "if no other cluster uses this folder, delete the object; the next backup writes it again\nquorate backup list -c %s  # shows the backups in the folder"
                         .formatted(layout.cluster()),
                 damaged);
     }

@@ -1,6 +1,6 @@
 package dev.quorate.backup.store;
 
-/// What a store keeps of an object that is deleted or overwritten.
+/// Describes whether a store keeps objects that are deleted or overwritten.
 ///
 /// @param text a description for operators, such as `versioned, locked for 30 days`
 public record StoreProtection(Level level, String text) {

@@ -567,6 +567,7 @@ class RepositoryCopyTest {
 
     @Test
     void replacesWhatWasOverwrittenInTheTarget() throws Exception {
+        clusterManifest("spec", 1);
         escrow("keys", 1, 1);
         var _ = copy();
         for (var key : content(target).keySet()) {

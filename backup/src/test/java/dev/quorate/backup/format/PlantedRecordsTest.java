@@ -114,7 +114,22 @@ class PlantedRecordsTest {
                         OperatorException.class,
                         refused ->
                                 assertThat(refused.code())
-                                        .isEqualTo(ErrorCode.STORE_DOCUMENT_DAMAGED));
+                                        .isEqualTo(ErrorCode.STORE_OF_ANOTHER_CLUSTER));
+    }
+
+    @Test
+    void backupsResumeAfterEveryObjectWasOverwritten() throws Exception {
+        try (var objects = stored.store.list("")) {
+            for (var object : objects.toList()) {
+                replace(root.resolve("store").resolve(object.key().text()), new byte[6]);
+            }
+        }
+        replace(root.resolve("store/prod/cluster.json"), new byte[6]);
+
+        assertThat(stored.backups.claim(GoldenBackup.clusterManifest("uid"), stored.key))
+                .isPresent();
+
+        assertThat(stored.backups.namedSigner()).contains(stored.key.verifyingKey());
     }
 
     /// A cluster that took over the repository would overwrite the owner's only copy of some
@@ -199,8 +214,7 @@ class PlantedRecordsTest {
                         NOON),
                 UNTRUSTED_KEY);
 
-        stored.expectProblem(
-                "%s.json: the lineage manifest is signed by another key".formatted(planted));
+        stored.expectProblem("%s.json: the document is signed by another key".formatted(planted));
         assertThat(
                         stored.backups
                                 .lineages(stored.key.verifyingKey())

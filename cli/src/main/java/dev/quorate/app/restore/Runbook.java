@@ -1,6 +1,7 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.Text;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
@@ -78,6 +79,12 @@ final class Runbook {
                 "| Latest backup | %s |".formatted(newest()),
                 "| Recovery window | %s |".formatted(window()),
                 "| Last drill | %s |".formatted(drill()));
+        spec.backup()
+                .secondary()
+                .ifPresent(copy ->
+                        text(
+                                "| Secondary store | If the backup store is lost, use `%s` in the commands below. |"
+                                        .formatted(ShellText.arguments(copy.arguments()).strip())));
         if (facts.encrypted()) {
             text(
                     "| Encrypted for | %s. Replace `%s` below with the identity file of a recipient. |"

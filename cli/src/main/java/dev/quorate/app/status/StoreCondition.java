@@ -1,6 +1,7 @@
 package dev.quorate.app.status;
 
 import dev.quorate.Text;
+import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
@@ -34,16 +35,28 @@ final class StoreCondition {
                                                                 .formatted(
                                                                         Text.time(last.intactAt()),
                                                                         loss))
-                                                .withRemedy(remedy(spec.name(), last))));
+                                                .withRemedy(remedy(spec, last))));
     }
 
-    private static String remedy(String cluster, StoreInventory last) {
+    private static String remedy(ClusterSpec spec, StoreInventory last) {
+        var cluster = spec.name();
+        var refill =
+                spec.backup()
+                        .secondary()
+                        .flatMap(from ->
+                                spec.backup()
+                                        .store()
+                                        .map(to ->
+                                                CopyService.command(cluster, from, to)
+                                                        + "  # refills it from the secondary"
+                                                        + " store\n"));
         var past =
                 last.protection().equals(StoreProtection.NONE)
                         ? ""
                         : "quorate backup window -c %s --store-time %s  # the bucket before the loss; see docs/guide/ransomware.md\n"
                                 .formatted(cluster, last.intactAt().truncatedTo(ChronoUnit.MILLIS));
         return past
+                + refill.orElse("")
                 + "quorate backup now -c %1$s\nquorate backup accept-loss -c %1$s  # only if the objects are no longer needed"
                         .formatted(cluster);
     }
