@@ -37,7 +37,7 @@ class SuggestedCommandsTest {
 
     /// Texts that start with the program's name but are not commands.
     private static final Pattern OTHER =
-            Pattern.compile("log start|chain key|sample$|start guard|%|restore run$");
+            Pattern.compile("log start|chain key|sample$|start guard|%|restore run$|backup \\(");
 
     /// Matches a command or its tail with an option that skips the prompt, or with a fixed reason.
     private static final Pattern UNSAFE =
@@ -51,6 +51,12 @@ class SuggestedCommandsTest {
             Map.of(
                     "restore run%s",
                     "restore run -c %s --latest --as %s --local 3",
+                    "backup window -c %s --store-time %s",
+                    "backup window -c %s --store-time now-1h",
+                    "kube history%s%s",
+                    "kube history pod/web",
+                    "restore keys -c %s%s --to-revision %s%s",
+                    "restore keys -c %s --key k --to-revision %s",
                     "host trust %s",
                     "host trust -c %s",
                     "host trust %s%s",

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -288,9 +289,13 @@ class TamperedStoreIT {
 
     @Test
     void refusesSwappedSnapshotDataAndSuggestsOlderBackup() throws Exception {
-        replace(
-                snapshot(newer).resolve("data.zst"),
-                Files.readAllBytes(snapshot(older).resolve("data.zst")));
+        var data = snapshot(newer).resolve("data.zst");
+        int size = (int) Files.size(data);
+        var swapped = Files.readAllBytes(snapshot(older).resolve("data.zst"));
+        replace(data, Arrays.copyOf(swapped, size + 1));
+        restore(bench.manager, "--to-snapshot", newer)
+                .expectRefusal(13, "wrong size", "--to-snapshot " + older);
+        replace(data, Arrays.copyOf(swapped, size));
 
         restore(bench.manager, "--to-snapshot", newer)
                 .expectRefusal(13, newer, "use backup " + older);

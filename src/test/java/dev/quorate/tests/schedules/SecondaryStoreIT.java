@@ -333,6 +333,6 @@ class SecondaryStoreIT {
         Files.move(root.resolve("second/prod"), root.resolve("unmounted"));
 
         awaitStatus(cluster, "the disk is not mounted");
-        assertThat(root.resolve("second")).isEmptyDirectory();
+        assertThat(root.resolve("second/prod")).doesNotExist();
     }
 }

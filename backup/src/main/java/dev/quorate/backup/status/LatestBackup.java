@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// @param tookMillis the time from selecting a member to uploading the manifest
 /// @param location the store address and the backup's folder
 /// @param store the identity of the store address
-/// @param options the command-line options that select the store
+/// @param options the command-line options that select the store; empty in an older record
 /// @param level the verification level when the backup was taken
 /// @param suspect whether a restore skips this backup by default
 /// @param before the last backup that is not suspect, if this one is
@@ -40,7 +40,7 @@ public record LatestBackup(
         long storedBytes,
         String location,
         String store,
-        List<String> options,
+        Optional<List<String>> options,
         String level,
         boolean suspect,
         Optional<LatestBackup> before,
@@ -51,7 +51,7 @@ public record LatestBackup(
     private static final int STORES_MAX = 8;
 
     public LatestBackup {
-        options = List.copyOf(options);
+
         elsewhere = List.copyOf(elsewhere);
     }
 
@@ -80,7 +80,7 @@ public record LatestBackup(
                         manifest.stored().bytes(),
                         store + "/" + folder,
                         store.identity(),
-                        store.arguments(),
+                        Optional.of(store.arguments()),
                         verification
                                 .map(VerificationRecord::level)
                                 .orElse(VerificationLevel.STRUCTURE)

@@ -233,7 +233,12 @@ public final class RestoreSources implements SnapshotHistorySearch {
                                 "; another store has backups (last snapshot %s): use%s"
                                         .formatted(
                                                 Text.time(last.takenAt()),
-                                                ShellText.arguments(last.options())))
+                                                ShellText.arguments(
+                                                        last.options()
+                                                                .orElse(
+                                                                        List.of(
+                                                                                "--store",
+                                                                                last.store())))))
                         .orElse("");
     }
 

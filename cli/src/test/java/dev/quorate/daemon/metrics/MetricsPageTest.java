@@ -3,6 +3,8 @@ package dev.quorate.daemon.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.automation.StoreProbeResult;
+import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,7 +79,19 @@ class MetricsPageTest {
         metrics.notifications(() -> Map.of("command /bin/true", 1));
         metrics.archives(_ -> Optional.of(ClusterFixture.archive()));
         var collector = metrics.register(known.state());
-        collector.observed(known.spec(), known.healthyView(), Duration.ofMillis(20));
+        var backup = known.spec().backup();
+        var copied =
+                new BackupSettings(
+                        backup.store(),
+                        Optional.of(new StoreAddress.Directory(root.resolve("second"))),
+                        backup.recipients(),
+                        backup.escrow(),
+                        backup.snapshots(),
+                        backup.archive(),
+                        backup.retention(),
+                        backup.verification());
+        collector.observed(
+                known.spec().withBackup(copied), known.healthyView(), Duration.ofMillis(20));
         collector.decided(ClusterFixture.decision("refused", "PAUSED"));
         collector.read(known.operations());
         collector.storeProbed(new StoreProbeResult(Optional.empty(), Optional.of(Duration.ZERO)));

@@ -39,7 +39,14 @@ record BackupFilter(RestorableCatalog catalog) {
                     Failure.MISMATCH,
                     ErrorCode.BACKUP_DAMAGED,
                     "backup %s is corrupt: %s"
-                            .formatted(backup.id(), backup.problem().orElse("checksum mismatch")),
+                            .formatted(
+                                    backup.id(),
+                                    backup.problem()
+                                            .orElse(
+                                                    backup.complete()
+                                                            ? "checksum mismatch"
+                                                            : "its data is missing or has the wrong"
+                                                                    + " size")),
                     "Nothing was changed.",
                     another());
         }

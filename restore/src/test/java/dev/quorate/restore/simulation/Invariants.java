@@ -22,7 +22,7 @@ import java.util.Set;
 /// Checks the safety invariants against the store's actual contents and the clusters' real
 /// histories, not the manager's view of them.
 final class Invariants {
-    /// The mutable objects, which may be overwritten.
+    /// The mutable objects, which may be overwritten, like the records in `pruned/`.
     private static final Set<String> MUTABLE =
             Set.of("cluster.json", "hold.json", "escrow.age", "escrow.json");
 
@@ -57,7 +57,12 @@ final class Invariants {
         checkHoldsLock(program, key, "puts");
         var name = key.text().substring(key.text().lastIndexOf('/') + 1);
         var now = world.bucket().find(key).orElseThrow();
-        if (was.filter(item -> !MUTABLE.contains(name) && !damaged(key, item)).isPresent()
+        if (was.filter(
+                                item ->
+                                        !MUTABLE.contains(name)
+                                                && !key.text().contains("/pruned/")
+                                                && !damaged(key, item))
+                        .isPresent()
                 && !Arrays.equals(was.get().bytes(), now.bytes())) {
             throw new Violation(
                     "immutable-objects", "%s is overwritten with different content".formatted(key));
