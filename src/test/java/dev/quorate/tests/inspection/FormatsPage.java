@@ -26,12 +26,22 @@ final class FormatsPage {
     /// Maps object paths to the heading of the section that describes them.
     private static final Map<Pattern, String> SECTIONS =
             Map.of(
-                    Pattern.compile("cluster\\.json"), "cluster.json",
-                    Pattern.compile("lineages/.*"), "lineages/LINEAGE.json",
-                    Pattern.compile("snapshots/.*/manifest\\.json"), "manifest.json",
-                    Pattern.compile("verifications/[^/]+/drills/.*"), "Drill records",
-                    Pattern.compile("verifications/[^/]+/\\d.*"), "Verification records",
-                    Pattern.compile("gaps/.*"), "Gap records");
+                    Pattern.compile("cluster\\.json"),
+                    "cluster.json",
+                    Pattern.compile("escrow\\.json"),
+                    "escrow.age",
+                    Pattern.compile("pruned/.*"),
+                    "pruned/LINEAGE.json",
+                    Pattern.compile("lineages/.*"),
+                    "lineages/LINEAGE.json",
+                    Pattern.compile("snapshots/.*/manifest\\.json"),
+                    "manifest.json",
+                    Pattern.compile("verifications/[^/]+/drills/.*"),
+                    "Drill records",
+                    Pattern.compile("verifications/[^/]+/\\d.*"),
+                    "Verification records",
+                    Pattern.compile("gaps/.*"),
+                    "Gap records");
 
     private final String page;
 

@@ -127,9 +127,10 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
     /// may be another cluster's.
     private boolean isOverwritten() throws IOException {
         try {
-            return !(SignedJson.read(SmallObject.read(store, layout.clusterManifest()))
-                            .signatureStatus()
-                    instanceof SignatureStatus.Signed);
+            return readableManifest().isEmpty()
+                    && !(SignedJson.read(SmallObject.read(store, layout.clusterManifest()))
+                                    .signatureStatus()
+                            instanceof SignatureStatus.Signed);
         } catch (DocumentException _) {
             return true;
         } catch (NoSuchFileException | UnreadableException _) {
