@@ -194,13 +194,17 @@ class SshHostIT extends HostContract {
         var record = "/var/lib/quorate-etcd/prod/guard/identity.json";
         var _ = facts();
         server.succeed("mkdir -p $(dirname %1$s); mkfifo %1$s".formatted(record));
+        // The script's dd does not wait for a FIFO. This one does, like any read of a hung disk.
+        server.succeed(
+                "printf '#!/bin/sh\\nexec head -c 5000 %s\\n' >/root/dd; chmod +x /root/dd; mount --bind /root/dd /usr/bin/dd"
+                        .formatted(record));
 
         assertThat(ssh.inspect(host(), Duration.ofSeconds(3))).isEmpty();
         assertThat(ssh.inspect(host(), Duration.ofSeconds(3))).isEmpty();
         assertThat(server.succeed("pgrep -cf '^head -c 5000'"))
                 .as("blocked inspections")
                 .isIn("1", "2");
-        server.succeed("exec 3<>%1$s; rm %1$s".formatted(record));
+        server.succeed("umount -l /usr/bin/dd; exec 3<>%1$s; rm %1$s".formatted(record));
         awaitFacts(_ -> true);
     }
 
