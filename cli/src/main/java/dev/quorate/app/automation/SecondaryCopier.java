@@ -60,7 +60,7 @@ public final class SecondaryCopier {
             }
             try (var cluster = automation.open(state)) {
                 var secondary = cluster.spec().backup().secondary();
-                if (secondary.isPresent() && copy(secondary.get()) && CATALOGS.tryAcquire()) {
+                if (secondary.isPresent() && catchUp(secondary.get()) && CATALOGS.tryAcquire()) {
                     try {
                         maintain(cluster, secondary.get());
                     } finally {
@@ -78,6 +78,12 @@ public final class SecondaryCopier {
 
     private void gate() throws IOException {
         automation.watch(state).check();
+    }
+
+    /// Repeats a long copy at once, because its lag already exceeds the interval.
+    private boolean catchUp(StoreAddress to) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        return copy(to) && (System.nanoTime() - start < INTERVAL.toNanos() || copy(to));
     }
 
     /// @return whether all holds were compared, without which retention must not run
