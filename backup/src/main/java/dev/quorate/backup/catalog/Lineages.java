@@ -47,7 +47,9 @@ public final class Lineages {
                     } else {
                         untrusted.add(new Unreadable(key, "stored under the wrong name"));
                     }
-                } catch (DocumentException | UnreadableException unusable) {
+                } catch (UnreadableException lost) {
+                    untrusted.add(new Unreadable(key, "cannot be read: " + lost.getMessage()));
+                } catch (DocumentException unusable) {
                     untrusted.add(new Unreadable(key, String.valueOf(unusable.getMessage())));
                 } catch (NoSuchFileException deleted) {
                     // Deleted after it was listed.
