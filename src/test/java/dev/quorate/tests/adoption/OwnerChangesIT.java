@@ -197,7 +197,7 @@ class OwnerChangesIT {
             assertThat(second).as("the cluster ID is the same").startsWith(first.substring(0, 16));
             prod.assertArchivesWrites();
             assertThat(prod.restored("--to-revision", first + "@" + last)).isEqualTo(data);
-            assertThat(prod.status().out()).contains(NEW_LINEAGE);
+            assertThat(prod.status().expect(4).out()).contains("lost its data");
             assertThat(quorate.succeed("cluster", "history", "prod", "-o", "wide").out())
                     .contains(NEW_LINEAGE);
             assertThat(daemon.errors()).contains(NEW_LINEAGE);
@@ -245,6 +245,34 @@ class OwnerChangesIT {
             assertThat(prod.restored("--latest")).isEqualTo(prod.live());
             assertThat(prod.restored("--to-revision", first + "@2"))
                     .containsEntry("key", "first history");
+        }
+    }
+
+    @Test
+    void comparesSnapshotsAcrossCompactionAndReportsALostHistory() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            var old = directory.resolve("old.db");
+            etcd.etcdctl("snapshot", "save", old.toString());
+            etcd.etcdctl("put", "key", "first history");
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            var first = prod.lineage();
+
+            etcd.restore(old);
+            prod.put("other", "second history");
+            etcd.etcdctl("compact", Long.toString(prod.put("key", "second history")));
+            assertThat(quorate.run("backup", "now", "-c", "prod").err()).contains(NEW_LINEAGE);
+            assertThat(prod.lineage()).isNotEqualTo(first);
+
+            etcd.etcdctl("compact", Long.toString(prod.put("key", "overwritten")));
+            assertThat(quorate.succeed("backup", "now", "-c", "prod").err())
+                    .contains("continuity after revision 3 is unverified");
+
+            etcd.recreate();
+            assertThat(prod.status().expect(4).out()).contains("lost its data", "is unverified");
+            quorate.run("backup", "now", "-c", "prod").expect(3);
+            prod.status().expect(4);
+            quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
+            prod.status().expect(0);
         }
     }
 

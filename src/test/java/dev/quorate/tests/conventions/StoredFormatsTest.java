@@ -33,6 +33,7 @@ class StoredFormatsTest {
                     "app.access.DashboardAddress",
                     "app.notify.Outbox$OutboxFile",
                     "app.status.ActiveConditions",
+                    "backup.capture.SnapshotEnd",
                     "backup.repository.Escrow$LastUpload",
                     "backup.schedule.JobRun",
                     "backup.schedule.ScheduleRecords$Pauses",

@@ -8,6 +8,7 @@ import dev.quorate.backup.archiver.WatchOutcome.Lost;
 import dev.quorate.backup.archiver.WatchOutcome.RolledBack;
 import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
+import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
 import dev.quorate.backup.archiver.WatchOutcome.Unconfirmed;
@@ -319,7 +320,8 @@ public final class Archiver {
                 rolledBack.add(endpoint);
                 yield rolledBack.size() < Math.min(ROLLBACK_CONFIRMATIONS, members);
             }
-            case Stopped _, Compacted _, TooFarBehind _, Unconfirmed _, SpoolFull _ -> false;
+            case Stopped _, Compacted _, TooFarBehind _, Stalled _, Unconfirmed _, SpoolFull _ ->
+                    false;
         };
     }
 
@@ -376,6 +378,10 @@ public final class Archiver {
             // A compaction at the last revision may have removed some of its events, so it cannot
             // be compared.
             var checks = beforeLast.isPresent() && changes.readable(endpoint, last - 1, timeout);
+            if (!checks && beforeLast.isPresent() && behind > 0 && setup.sources().external()) {
+                // Only a snapshot can still show whether the owner has replaced the history.
+                return new Compacted(last);
+            }
             try (var stream = changes.watch(endpoint, checks ? last : last + 1, WATCH_TIMEOUT)) {
                 progress.connected(endpoint);
                 reconnecting = true;

@@ -38,6 +38,7 @@ final class ArchiverProgress {
     private Optional<Endpoint> endpoint = Optional.empty();
     private Optional<Instant> currentAsOf = Optional.empty();
     private Optional<String> problem = Optional.empty();
+    private Optional<String> stall = Optional.empty();
     private Optional<String> storeProblem = Optional.empty();
 
     /// The start revision of a chain whose base snapshot is pending.
@@ -84,7 +85,7 @@ final class ArchiverProgress {
                 forks,
                 uploads,
                 usersChanged,
-                storeProblem.or(() -> baseProblem).or(() -> problem));
+                storeProblem.or(() -> baseProblem).or(() -> problem).or(() -> stall));
     }
 
     synchronized void state(State next) {
@@ -104,6 +105,7 @@ final class ArchiverProgress {
         }
         lineage = Optional.of(in);
         receivedRevision = revision;
+        stall = Optional.empty();
         // Segments from a previous run may have been uploaded while the store was being read.
         archivedRevision =
                 pendingBase.isPresent()
@@ -129,6 +131,11 @@ final class ArchiverProgress {
 
     synchronized void problem(String text) {
         problem = Optional.of(text);
+    }
+
+    /// Unlike other problems, a stall does not end with a new connection.
+    synchronized void stalled(Optional<String> how) {
+        stall = how;
     }
 
     /// Records a failed segment upload.

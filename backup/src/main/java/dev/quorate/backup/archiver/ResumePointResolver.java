@@ -8,6 +8,7 @@ import dev.quorate.backup.archiver.WatchOutcome.Lost;
 import dev.quorate.backup.archiver.WatchOutcome.RolledBack;
 import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
+import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
 import dev.quorate.backup.archiver.WatchOutcome.Unconfirmed;
@@ -159,6 +160,7 @@ final class ResumePointResolver {
                             last,
                             "the members' watches skipped revisions %d to %d"
                                     .formatted(expected, found - 1));
+            case Stalled(var reason) -> restart(lineage(), last, reason);
             case RolledBack _ -> restart(successor(last), 0, "");
             case Unconfirmed _ -> restart(lineage(), 0, "");
             case Stopped _, Lost _, SpoolFull _ ->

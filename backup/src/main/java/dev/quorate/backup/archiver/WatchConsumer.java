@@ -6,6 +6,7 @@ import dev.quorate.backup.archiver.WatchOutcome.Lost;
 import dev.quorate.backup.archiver.WatchOutcome.RolledBack;
 import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
+import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.ActiveSegment;
@@ -40,6 +41,16 @@ final class WatchConsumer {
 
     private static final Duration SILENCE_LIMIT = Duration.ofMinutes(16);
 
+    /// How long open watches may fail to advance before a warning, and before a snapshot replaces
+    /// them. etcd needs time quadratic in the number of events to split one revision into fragments
+    /// (`api/v3rpc/watch.go`, sendFragments), and starts over with each watch.
+    private static final Duration STALL_WARNING = Duration.ofMinutes(1);
+
+    private static final Duration STALL_MAX = Duration.ofMinutes(3);
+
+    /// A longer step means that the process was paused or the clock jumped.
+    private static final Duration STEP_MAX = Duration.ofSeconds(10);
+
     private static final Duration LEASE_WAIT = Duration.ofSeconds(1);
 
     /// The size at which segments are merged early, or left unmerged if there are only a few.
@@ -67,6 +78,7 @@ final class WatchConsumer {
     private long oldestNanos;
     private long heardNanos;
     private Duration silenceMax = SILENCE_MIN;
+    private Duration stalled = Duration.ZERO;
 
     /// @param gate called before any deletion
     /// @param earliest a lower bound for the commit time of all later changes
@@ -130,8 +142,16 @@ final class WatchConsumer {
         if (rollback.isPresent()) {
             return Optional.of(new RolledBack(rollback.get()));
         }
+        var begun = clock.instant();
+        long before = active.revision();
         var message = stream.next(TICK);
         var ended = message.isPresent() ? take(message.get()) : silence();
+        if (active.revision() > before || progress.clusterRevision() <= before) {
+            stalled = Duration.ZERO;
+            progress.stalled(Optional.empty());
+        } else if (ended.isEmpty()) {
+            ended = stall(Duration.between(begun, clock.instant()).abs());
+        }
         if (ended.isEmpty()) {
             flushIfDue();
             // Pause only if the spool is not empty, or a revision larger than the limit would be
@@ -143,7 +163,25 @@ final class WatchConsumer {
         return ended;
     }
 
-    /// Detects a stalled watch. A member with a hung disk keeps its connections open but reports
+    /// Adds up the time without progress over all watches of this chain.
+    private Optional<WatchOutcome> stall(Duration step) {
+        stalled = stalled.plus(SegmentUploader.min(step, STEP_MAX));
+        if (stalled.compareTo(STALL_WARNING) < 0) {
+            return Optional.empty();
+        }
+        var reason =
+                "the watch is open, but has not advanced past revision %d"
+                        .formatted(active.revision());
+        progress.stalled(
+                Optional.of(
+                        "%s for more than %s; after %s, archiving continues from a new snapshot"
+                                .formatted(reason, Text.age(STALL_WARNING), Text.age(STALL_MAX))));
+        return stalled.compareTo(STALL_MAX) < 0
+                ? Optional.empty()
+                : Optional.of(new Stalled(reason));
+    }
+
+    /// Detects a silent watch. A member with a hung disk keeps its connections open but reports
     /// neither events nor a new revision.
     private Optional<WatchOutcome> silence() {
         long now = System.nanoTime();

@@ -14,6 +14,9 @@ sealed interface WatchOutcome {
     /// The lag is so large that a new snapshot costs the cluster less than catching up.
     record TooFarBehind(long clusterRevision) implements WatchOutcome {}
 
+    /// The watch is open, but has delivered no complete revision for minutes.
+    record Stalled(String reason) implements WatchOutcome {}
+
     /// The watch skipped revisions.
     record Skipped(long expected, long found) implements WatchOutcome {}
 

@@ -3,6 +3,7 @@ package dev.quorate.backup.capture;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.capture.SnapshotCheck.PriorState;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
+import dev.quorate.backup.capture.SnapshotEnd.Continuity;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -21,6 +22,7 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
+import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.ArchiveEnd;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -29,6 +31,7 @@ import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.ClusterView;
@@ -38,9 +41,11 @@ import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.manager.state.StateStore;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -161,15 +166,22 @@ public final class SnapshotBackup {
                             recipients,
                             signer,
                             lock);
+            var last =
+                    SnapshotEnd.file(cluster.state())
+                            .readIfValid()
+                            .filter(before -> before.lineage().equals(lineage.text()));
             var stored =
                     download.to(
                             file,
                             candidates,
                             snapshot -> {
                                 var check = new SnapshotCheck(download, snapshot, hashCheck, known);
-                                if (!followsReplacement(forArchiver)
-                                        || !check.showsDifferentHistory()) {
-                                    return store(snapshot, check, context);
+                                var continuity =
+                                        followsReplacement(forArchiver)
+                                                ? check.continuity(last)
+                                                : Continuity.CONFIRMED;
+                                if (continuity != Continuity.CONTRADICTED) {
+                                    return store(snapshot, check, context, continuity);
                                 }
                                 lock.check();
                                 var successor =
@@ -189,7 +201,8 @@ public final class SnapshotBackup {
                                 return store(
                                         snapshot,
                                         new SnapshotCheck(download, snapshot, hashCheck, nothing),
-                                        context.in(successor));
+                                        context.in(successor),
+                                        continuity);
                             });
             var manifest = stored.manifest();
             var verification = recordVerification(manifest, stored.evidence(), signer);
@@ -201,16 +214,58 @@ public final class SnapshotBackup {
                     store,
                     repository.location(manifest));
             warnings.addAll(download.warnings());
-            CurrentLineage.update(
-                            cluster.state(),
-                            manifest.lineage(),
-                            manifest.takenAt(),
-                            ClusterReconciler.USER)
-                    .ifPresent(warnings::add);
+            recordHistory(manifest, file, signer.verifyingKey()).ifPresent(warnings::add);
+            if (stored.continuity() == Continuity.UNVERIFIED) {
+                CurrentLineage.unverified(
+                        cluster.state(),
+                        known.lastRevision(),
+                        manifest.takenAt(),
+                        ClusterReconciler.USER);
+            }
             return new Result(manifest, verification, warnings, download.corruptSource());
         } finally {
             Files.deleteIfExists(file);
         }
+    }
+
+    /// Returns the message for the operator if the lineage changed.
+    private Optional<String> recordHistory(Manifest manifest, Path file, VerifyingKey trusted)
+            throws IOException {
+        var state = cluster.state();
+        var replaced =
+                CurrentLineage.read(state)
+                        .map(before -> new LineageId(before.lineage()))
+                        .filter(before ->
+                                cluster.isExternal() && !before.equals(manifest.lineage()));
+        var end = Optional.<CurrentLineage.Point>empty();
+        if (replaced.isPresent()) {
+            long revision =
+                    Math.max(
+                            DataLossHeuristics.newest(earlier(replaced.get()), trusted)
+                                    .map(Manifest::revision)
+                                    .orElse(0L),
+                            repository
+                                    .log(trusted)
+                                    .newest(replaced.get())
+                                    .map(LogCatalog.Entry::last)
+                                    .orElse(0L));
+            end = Optional.of(new CurrentLineage.Point(replaced.get().text(), revision));
+        }
+        if (cluster.isExternal() && !manifest.suspect()) {
+            try (var snapshot = SnapshotFile.open(file)) {
+                SnapshotEnd.file(state)
+                        .write(
+                                SnapshotEnd.of(manifest.lineage(), snapshot),
+                                StateStore.Durability.DEFERRED);
+            }
+        }
+        return CurrentLineage.update(
+                state,
+                manifest.lineage(),
+                manifest.revision(),
+                end,
+                manifest.takenAt(),
+                ClusterReconciler.USER);
     }
 
     /// Returns whether a snapshot with a different history opens a new lineage instead of being
@@ -238,9 +293,10 @@ public final class SnapshotBackup {
         }
     }
 
-    private record Stored(Manifest manifest, Optional<Sampled> evidence) {}
+    private record Stored(Manifest manifest, Optional<Sampled> evidence, Continuity continuity) {}
 
-    private Stored store(Downloaded snapshot, SnapshotCheck check, UploadContext context)
+    private Stored store(
+            Downloaded snapshot, SnapshotCheck check, UploadContext context, Continuity continuity)
             throws IOException, InterruptedException {
         var draft =
                 new Draft(
@@ -260,7 +316,7 @@ public final class SnapshotBackup {
                         draft,
                         context.signer(),
                         new Context(context.lock()::check, clock, listener));
-        return new Stored(manifest, check.evidence());
+        return new Stored(manifest, check.evidence(), continuity);
     }
 
     private Optional<VerificationRecord> recordVerification(

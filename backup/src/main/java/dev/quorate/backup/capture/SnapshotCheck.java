@@ -2,6 +2,7 @@ package dev.quorate.backup.capture;
 
 import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
+import dev.quorate.backup.capture.SnapshotEnd.Continuity;
 import dev.quorate.backup.capture.SnapshotHashCheck.Compared;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
@@ -87,35 +88,54 @@ final class SnapshotCheck implements Check {
         return new Checked(report, suspicions);
     }
 
-    /// Returns whether the cluster does not continue the history in the earlier backups and the
-    /// archive. A snapshot that another member contradicts shows only that its source is corrupt.
-    boolean showsDifferentHistory() throws IOException, InterruptedException {
+    /// Returns whether the cluster continues the history in the earlier backups and the archive. A
+    /// snapshot that another member contradicts shows only that its source is corrupt.
+    ///
+    /// @param last the end of the last snapshot in this lineage, if it was taken from here
+    Continuity continuity(Optional<SnapshotEnd> last) throws IOException, InterruptedException {
         var report = download.verify(snapshot);
-        return differsFromLineage(report) && compare(report).mismatches().isEmpty();
+        try (var file = SnapshotFile.open(snapshot.file())) {
+            var found =
+                    prior.lastRevision() == 0
+                            ? Continuity.CONFIRMED
+                            : continuity(file, report, last);
+            return found == Continuity.CONTRADICTED && !compare(report).mismatches().isEmpty()
+                    ? Continuity.UNVERIFIED
+                    : found;
+        }
     }
 
-    private boolean differsFromLineage(SnapshotReport report)
+    private Continuity continuity(
+            SnapshotFile file, SnapshotReport report, Optional<SnapshotEnd> last)
             throws IOException, InterruptedException {
-        var newest = DataLossHeuristics.newest(prior.earlier(), prior.trusted());
-        if (report.revision() < prior.lastRevision() || detectRollback(report).isPresent()) {
-            return true;
+        long end = prior.lastRevision();
+        var sinceLast = last.isPresent() ? last.get().compare(file) : Continuity.UNVERIFIED;
+        if (report.revision() < end
+                || sinceLast == Continuity.CONTRADICTED
+                || detectRollback(report).isPresent()) {
+            return Continuity.CONTRADICTED;
         }
         // Hashes are comparable only with equal compact revisions, and not at that revision itself.
-        var comparable =
-                newest.filter(before ->
-                                before.revision() > prior.archived() || prior.end().isEmpty())
-                        .filter(before ->
-                                before.compactRevision() == report.compactRevision()
-                                        && before.revision() > before.compactRevision());
-        if (comparable.isEmpty()) {
-            return false;
+        var before =
+                DataLossHeuristics.newest(prior.earlier(), prior.trusted())
+                        .filter(newest ->
+                                newest.revision() > prior.archived() || prior.end().isEmpty())
+                        .filter(newest ->
+                                newest.compactRevision() == report.compactRevision()
+                                        && newest.revision() > newest.compactRevision());
+        if (before.isPresent()
+                && file.hashKv(before.get().revision(), before.get().compactRevision())
+                        instanceof HashKv.Hash hash) {
+            return hash.matches((int) before.get().hashKv())
+                    ? Continuity.CONFIRMED
+                    : Continuity.CONTRADICTED;
         }
-        var before = comparable.get();
-        try (var file = SnapshotFile.open(snapshot.file())) {
-            return file.hashKv(before.revision(), before.compactRevision())
-                            instanceof HashKv.Hash hash
-                    && !hash.matches((int) before.hashKv());
-        }
+        var confirmed =
+                report.revision() == end
+                        || (sinceLast == Continuity.CONFIRMED
+                                && last.orElseThrow().revision() >= end)
+                        || (prior.end().isPresent() && prior.end().get().confirmedBy(file));
+        return confirmed ? Continuity.CONFIRMED : Continuity.UNVERIFIED;
     }
 
     private Optional<String> detectRollback(SnapshotReport report) throws IOException {

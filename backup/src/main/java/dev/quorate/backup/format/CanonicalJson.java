@@ -60,7 +60,7 @@ final class CanonicalJson {
             return fields;
         } catch (JacksonException malformed) {
             throw new DocumentException(
-                    "not a JSON object: " + malformed.getOriginalMessage(), malformed);
+                    "not a JSON object: the content is malformed or truncated", malformed);
         }
     }
 

@@ -221,12 +221,12 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
             return Optional.of("timestamp is in the future; a clock was wrong");
         }
         if (young(candidate, all, chosen.windowStart(), now)) {
-            return Optional.of("within the %s window".formatted(days(window)));
+            return Optional.of("within the %s window".formatted(Text.age(window)));
         }
         if (chosen.before().equals(Optional.of(candidate))
                 || windowBase(candidate.lineage(), all, chosen.windowStart(), now)
                         .equals(Optional.of(candidate))) {
-            return Optional.of("base of the %s window".formatted(days(window)));
+            return Optional.of("base of the %s window".formatted(Text.age(window)));
         }
         if (chosen.daily().contains(candidate)) {
             return Optional.of("daily backup (last %s)".formatted(Text.count(daily, "day")));
@@ -237,7 +237,7 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
     }
 
     private String reasonToRemove(RetentionCandidate candidate) {
-        var old = ", older than " + days(window);
+        var old = ", older than " + Text.age(window);
         return switch (candidate.state()) {
             case VERIFIED -> "not among " + kept() + old;
             case SUSPECT -> "suspect" + old;
@@ -264,9 +264,5 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
                 .max(BY_TIME)
                 .filter(last -> last.state() == VerificationState.SUSPECT)
                 .isPresent();
-    }
-
-    private static String days(Duration duration) {
-        return duration.toHours() % 24 == 0 ? duration.toDays() + "d" : duration.toHours() + "h";
     }
 }

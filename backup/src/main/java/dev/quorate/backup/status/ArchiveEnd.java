@@ -54,16 +54,21 @@ public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {
     /// @param report the verification report of the same snapshot
     public boolean contradictedBy(SnapshotFile snapshot, SnapshotReport report)
             throws SnapshotException {
+        return report.revision() >= last.revision()
+                && report.compactRevision() < last.revision()
+                && !confirmedBy(snapshot);
+    }
+
+    /// Returns whether a snapshot has the same events at this revision. They may have survived a
+    /// compaction.
+    public boolean confirmedBy(SnapshotFile snapshot) throws SnapshotException {
         long revision = last.revision();
-        if (report.revision() < revision || report.compactRevision() >= revision) {
-            return false;
-        }
         var check = new RevisionCheck(before, last, key);
         var entries = snapshot.entriesFrom(revision);
         while (entries.next() && entries.main() == revision) {
             check.event(entries.tombstone(), watched(entries));
         }
-        return !check.same();
+        return check.same();
     }
 
     private static byte[] watched(EntryCursor entry) throws SnapshotException {

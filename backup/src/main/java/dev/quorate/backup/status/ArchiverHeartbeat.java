@@ -50,6 +50,18 @@ public record ArchiverHeartbeat(
     public static void write(
             StoredClusterState clusterState, ArchiverStatus status, String problem, Instant now)
             throws IOException {
+        // A new archiver knows no such time yet. Without the earlier one, the RPO would count from
+        // the last archived write, however long the cluster was idle.
+        var currentAsOf =
+                status.currentAsOf().isPresent()
+                        ? status.currentAsOf()
+                        : read(clusterState)
+                                .filter(last ->
+                                        last.lineage().isEmpty()
+                                                || status.lineage().stream()
+                                                        .allMatch(own ->
+                                                                own.text().equals(last.lineage())))
+                                .flatMap(ArchiverHeartbeat::currentAsOf);
         write(
                 clusterState,
                 new ArchiverHeartbeat(
@@ -62,7 +74,7 @@ public record ArchiverHeartbeat(
                         status.receivedRevision(),
                         status.archivedRevision(),
                         status.clusterRevision(),
-                        status.currentAsOf(),
+                        currentAsOf,
                         status.spooledSegments(),
                         status.spooledBytes(),
                         status.usersChanged(),

@@ -231,7 +231,11 @@ public record AdoptionService(AppContext app) {
                 DurableFiles.replaceWithoutSync(
                         file, secret.getValue().getBytes(StandardCharsets.UTF_8));
             }
-            return ConnectionCheck.run(connection(spec).withFiles(staged), app.clock());
+            var connection = connection(spec).withFiles(staged);
+            return KeyspaceCheck.run(
+                    connection,
+                    ConnectionCheck.run(connection, app.clock()),
+                    ScratchDirectory.at(app.stateDirectory().scratch()));
         } catch (OperatorException failed) {
             var problem = failed.problem();
             for (var file : temporary.entrySet()) {
@@ -357,6 +361,8 @@ public record AdoptionService(AppContext app) {
                         CurrentLineage.update(
                                 cluster.state(),
                                 lineage.get().lineage(),
+                                Long.MAX_VALUE,
+                                Optional.empty(),
                                 lineage.get().openedAt(),
                                 caller.user());
             }
@@ -365,7 +371,7 @@ public record AdoptionService(AppContext app) {
             var created =
                     new BackupService(app, scope).create(caller, BACKUP_LOCK_TIMEOUT, progress);
             created.warnings().forEach(warning -> progress.note("warning: " + warning));
-            created.storeCaveats().forEach(warning -> progress.note("warning: " + warning));
+            created.caveats().forEach(warning -> progress.note("warning: " + warning));
             var key = scope.trustedKey().orElseThrow();
             var signer = key.fingerprint();
             var arguments = new ArrayList<>(scope.address().arguments());

@@ -21,6 +21,7 @@ import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -42,9 +44,9 @@ public record BackupService(AppContext app, BackupScope scope) {
     /// A new backup.
     ///
     /// @param warnings problems that occurred while this backup was taken
-    /// @param storeCaveats limitations of the store that apply to every backup
+    /// @param caveats limitations of the store and of the checks, which are no fault of this backup
     public record Created(
-            @JsonValue BackupInfo backup, List<String> warnings, List<String> storeCaveats) {}
+            @JsonValue BackupInfo backup, List<String> warnings, List<String> caveats) {}
 
     /// A backup with its contents, which are empty if the snapshot was not read.
     public record Details(@JsonUnwrapped BackupInfo backup, Optional<BackupContents> contents) {}
@@ -81,10 +83,12 @@ public record BackupService(AppContext app, BackupScope scope) {
                             .run(lock, scope.address());
             var signature = new SignatureStatus.Signed(scope.trustedKey().orElseThrow());
             var backup = new Backup(captured.manifest(), signature, captured.verification(), false);
-            return new Created(
-                    BackupInfo.of(backup, scope),
-                    captured.warnings(),
-                    scope.store().capabilities().warnings());
+            var caveats = new ArrayList<>(scope.store().capabilities().warnings());
+            CurrentLineage.read(cluster.state())
+                    .flatMap(CurrentLineage::unverified)
+                    .filter(last -> last.at().equals(captured.manifest().takenAt()))
+                    .ifPresent(last -> caveats.add(last.message()));
+            return new Created(BackupInfo.of(backup, scope), captured.warnings(), caveats);
         }
     }
 

@@ -41,9 +41,11 @@ public record Condition(
         UNREACHABLE("Unreachable", Severity.CRITICAL),
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),
         ALARM("Alarm", Severity.CRITICAL),
+        HISTORY_LOST("HistoryLost", Severity.CRITICAL),
         BACKUPS_MISSING("BackupsMissing", Severity.CRITICAL),
         RPO_MISSED("RpoMissed", Severity.CRITICAL),
         RTO_MISSED("RtoMissed", Severity.CRITICAL),
+        NO_RESTORE_POINT("NoRestorePoint", Severity.DEGRADED),
         DATA_MISMATCH("DataMismatch", Severity.DEGRADED),
         LIFECYCLE_INCOMPLETE("LifecycleIncomplete", Severity.DEGRADED),
 
@@ -63,6 +65,7 @@ public record Condition(
         SSH_UNREACHABLE("SshUnreachable", Severity.WARNING),
         MEMBER_UNREACHABLE("MemberUnreachable", Severity.WARNING),
         NEW_LINEAGE("NewLineage", Severity.WARNING),
+        CONTINUITY_UNVERIFIED("ContinuityUnverified", Severity.WARNING),
         DAEMON_NOT_RUNNING("DaemonNotRunning", Severity.WARNING),
         ESCROW_MISSING("EscrowMissing", Severity.WARNING),
         REPAIR_PAUSED("RepairPaused", Severity.INFO),
@@ -118,7 +121,12 @@ public record Condition(
     /// Returns whether backups fail or may not be restorable.
     public boolean concernsBackups() {
         return switch (type) {
-            case BACKUPS_MISSING, RPO_MISSED, STORE_UNREACHABLE, ARCHIVE_FAILING, DRILL_FAILED ->
+            case BACKUPS_MISSING,
+                    NO_RESTORE_POINT,
+                    RPO_MISSED,
+                    STORE_UNREACHABLE,
+                    ARCHIVE_FAILING,
+                    DRILL_FAILED ->
                     true;
             case JOB_FAILING -> !subject.equals(JobType.DEFRAG.text());
             default -> false;

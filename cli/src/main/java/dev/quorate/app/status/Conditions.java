@@ -3,7 +3,6 @@ package dev.quorate.app.status;
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.app.systemd.ServiceStatus;
-import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.EndpointsHook;
@@ -34,10 +33,6 @@ import java.util.TreeMap;
 /// Evaluates the conditions of a cluster from a completed probe and the state directory. It
 /// contacts no member and no backup store, so a metrics scrape can use it.
 public final class Conditions {
-    /// How long a replaced history is reported, so that it is still visible on the next working
-    /// day.
-    private static final Duration NEW_LINEAGE_PERIOD = Duration.ofDays(3);
-
     private Conditions() {}
 
     /// The part of the status that is too expensive for a scrape. It affects messages and remedies,
@@ -86,7 +81,8 @@ public final class Conditions {
         }
         state.store().problem().map(Conditions::stateUnavailable).ifPresent(conditions::add);
         store.ifPresent(conditions::add);
-        StoreCondition.of(state, spec).ifPresent(conditions::add);
+        var noRestorePoint = StoreCondition.noRestorePoint(state, recovery);
+        StoreCondition.of(state, spec).or(() -> noRestorePoint).ifPresent(conditions::add);
         DataComparison.file(state)
                 .readIfValid()
                 .flatMap(last -> last.condition(spec, view))
@@ -148,18 +144,7 @@ public final class Conditions {
                                         .withRemedy(
                                                 "quorate cluster apply -c %s  # runs the hook again"
                                                         .formatted(spec.name()))));
-        CurrentLineage.read(state)
-                .filter(lineage ->
-                        recovery.now().isBefore(lineage.since().plus(NEW_LINEAGE_PERIOD)))
-                .ifPresent(lineage ->
-                        lineage.change()
-                                .ifPresent(message ->
-                                        conditions.add(
-                                                Condition.of(Type.NEW_LINEAGE, message)
-                                                        .withSince(lineage.since())
-                                                        .withRemedy(
-                                                                "quorate backup window -c "
-                                                                        + spec.name()))));
+        conditions.addAll(HistoryConditions.of(state, view, recovery));
         conditions.addAll(automation(spec.name(), state.suspensions(), recovery));
         var lifecycle = lifecycle(state.record().state());
         if (lifecycle.isPresent()) {

@@ -161,14 +161,15 @@ public record RecoveryStatus(
 
     /// Ignores the archive if a default restore could not use it.
     private Optional<ArchiverHeartbeat> usableArchive() {
-        return archiver.filter(_ -> !lacksBaseSnapshot());
+        return archiver.filter(
+                _ -> !lacksBaseSnapshot() && (newest.isPresent() || summary.isEmpty()));
     }
 
     /// Returns whether the last scan found no usable snapshot for the newest archived changes, and
-    /// no snapshot was taken since.
+    /// no snapshot was stored since. A snapshot that was taken before the scan may be stored after
+    /// it.
     private boolean lacksBaseSnapshot() {
-        return summary.filter(
-                        scan -> newest.filter(last -> last.takenAt().isAfter(scan.at())).isEmpty())
+        return summary.filter(scan -> scan.newest().map(Newest::id).equals(newest.map(Newest::id)))
                 .map(RepositorySummary::baseMissing)
                 .orElse(false);
     }
@@ -259,8 +260,8 @@ public record RecoveryStatus(
                 .or(() ->
                         lacksBaseSnapshot()
                                 ? Optional.of(
-                                        "every snapshot that the archive builds on is suspect or"
-                                                + " corrupt")
+                                        "every snapshot that the archive builds on is missing,"
+                                                + " suspect or corrupt")
                                 : Optional.empty());
     }
 

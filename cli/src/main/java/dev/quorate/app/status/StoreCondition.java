@@ -3,12 +3,15 @@ package dev.quorate.app.status;
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.status.Condition.Type;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
@@ -36,6 +39,24 @@ final class StoreCondition {
                                                                         Text.time(last.intactAt()),
                                                                         loss))
                                                 .withRemedy(remedy(spec, last))));
+    }
+
+    /// Gives a new cluster an hour for its first backup.
+    static Optional<Condition> noRestorePoint(StoredClusterState state, RecoveryStatus recovery)
+            throws IOException {
+        var overdue =
+                recovery.nextRun(JobType.SNAPSHOT).isPresent()
+                        && recovery.createdAt().plus(Duration.ofHours(1)).isBefore(recovery.now());
+        var hadBackup = LatestBackup.read(state).isPresent();
+        return Optional.of(
+                        Condition.of(
+                                        Type.NO_RESTORE_POINT,
+                                        hadBackup
+                                                ? "no restore point exists: every backup is"
+                                                        + " missing, corrupt or suspect"
+                                                : "no restore point is known: no backup was taken")
+                                .withRemedy("quorate backup now -c " + state.name()))
+                .filter(_ -> recovery.newest().isEmpty() && (hadBackup || overdue));
     }
 
     private static String remedy(ClusterSpec spec, StoreInventory last) {

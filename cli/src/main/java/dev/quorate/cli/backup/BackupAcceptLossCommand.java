@@ -1,6 +1,7 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.app.jobs.InventoryService;
+import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
@@ -17,9 +18,9 @@ import java.util.Optional;
 @Command(
         name = "accept-loss",
         description = {
-            "Stop reporting backups that were deleted outside Quorate",
-            "Checks the store again, lists what is missing, and ends the BackupsMissing condition."
-                    + " The store is not changed."
+            "Stop reporting backups or data that were lost outside Quorate",
+            "Checks the store again, lists what is missing, and ends the BackupsMissing and"
+                    + " HistoryLost conditions. The store is not changed."
         },
         footer = {"  quorate backup accept-loss -c prod"})
 public final class BackupAcceptLossCommand extends BaseCommand {
@@ -27,7 +28,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     @Mixin private ConfirmOptions confirm;
     @Mixin private OutputOptions output;
 
-    private record Result(boolean dryRun, Optional<String> missing) {}
+    private record Result(boolean dryRun, Optional<String> missing, Optional<String> lostHistory) {}
 
     @Override
     public Integer call() throws IOException {
@@ -37,17 +38,24 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             var inventory = service.scan();
             var loss = inventory.loss();
             loss.ifPresent(text -> terminal.note("Missing from the backup store: " + text));
-            var accept = loss.isPresent() && !confirm.dryRun;
+            var lineage = service.afterLostHistory();
+            var history = lineage.flatMap(CurrentLineage::lost).map(CurrentLineage.Point::text);
+            history.ifPresent(
+                    end -> terminal.note("Missing from the cluster: the history up to " + end));
+            var found = loss.isPresent() || history.isPresent();
+            var accept = found && !confirm.dryRun;
             if (accept) {
                 terminal.confirm(confirm, "Stop reporting this loss");
-                service.acceptLoss(inventory);
+                service.acceptLoss(inventory, lineage);
             }
             var text =
                     accept
                             ? "The loss is accepted."
-                            : loss.isPresent() ? "Nothing was changed." : "Nothing is missing.";
+                            : found ? "Nothing was changed." : "Nothing is missing.";
             terminal.print(
-                    new Result(confirm.dryRun, loss), output.format, _ -> terminal.data(text));
+                    new Result(confirm.dryRun, loss, history),
+                    output.format,
+                    _ -> terminal.data(text));
             return ExitCode.DONE;
         }
     }

@@ -2,6 +2,7 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
+import dev.quorate.app.jobs.InventoryService;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -64,6 +65,10 @@ public final class BackupCopyCommand extends RepositoryCommand {
         var target = target();
         try (var scope = openTrusted()) {
             var copied = new CopyService(scope, app().clock()).copy(target, terminal());
+            if (target.isPresent() && scope.cluster().isPresent()) {
+                new InventoryService(app(), scope.cluster().get())
+                        .refresh(target.get(), terminal());
+            }
             terminal().print(copied, output.format, this::print);
             copied.problems().forEach(problem -> terminal().note("warning: " + problem));
             if (copied.problems().isEmpty()) {

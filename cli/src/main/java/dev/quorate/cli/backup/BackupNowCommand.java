@@ -40,7 +40,7 @@ public final class BackupNowCommand extends RepositoryCommand {
             var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();
             created.warnings().forEach(text -> terminal.note("warning: " + text));
-            created.storeCaveats().forEach(text -> terminal.note("warning: " + text));
+            created.caveats().forEach(text -> terminal.note("warning: " + text));
             backup.suspicions()
                     .forEach(text -> terminal.note("warning: the backup is suspect: " + text));
             terminal.print(

@@ -2,6 +2,7 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.PruneService;
+import dev.quorate.app.jobs.InventoryService;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.output.ExitCode;
@@ -65,6 +66,8 @@ public final class BackupPruneCommand extends RepositoryCommand {
                 printPlan(plan);
                 confirm(plan, scope.name());
                 result = service.apply(plan, caller(), change.lockTimeout(), terminal());
+                new InventoryService(app(), scope.cluster().orElseThrow())
+                        .refresh(scope.address(), terminal());
             }
             terminal().print(result, output.format, done -> printResult(plan, done));
             return ExitCode.DONE;

@@ -188,7 +188,11 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                         .rpo()
                         .map(rpo -> ", objective " + Text.age(rpo))
                         .orElse("");
-        var text = "%s (RPO %s%s)".formatted(window(recovery), Text.age(recovery.rpo()), objective);
+        var text =
+                window(recovery)
+                        + (recovery.newest().isEmpty() && recovery.window().isEmpty()
+                                ? ""
+                                : " (RPO %s%s)".formatted(Text.age(recovery.rpo()), objective));
         if (recovery.drill().isEmpty() && recovery.spec().drills().isEmpty()) {
             return text;
         }
