@@ -10,18 +10,21 @@
   @template.heading(frame, entry)
   @if(entry.status().isPresent())
     !{var status = entry.status().get();}
-    !{var decisions = status.automation().decision().stream().flatMap(each -> each.all()).filter(each -> !each.healthy()).toList();}
+    !{var decisions = status.automation().decision().stream().flatMap(each -> each.all()).filter(each -> !each.healthy()).filter(each -> !status.explains(each)).toList();}
     <section>@template.facts(Fact.summary(status))</section>
     @if(!status.conditions().isEmpty() || !decisions.isEmpty() || status.operation().isPresent())
       <section id="conditions">
         <h2>Conditions</h2>
-        @for(var condition : status.conditions())
+        @for(var incident : status.incidents())
+          !{var condition = incident.first();}
           <div class="notice stack ${Mark.of(condition).color}">
             <p>
-              @template.state(Mark.of(condition), condition.type().text()) ${Text.printable(condition.message())}
+              @template.state(Mark.of(condition), condition.type().text()) ${Text.printable(incident.summary())}
               <small>${condition.severity().text()}${condition.since().map(time -> ", since " + TimeRange.second(time)).orElse("")}</small>
             </p>
-            @template.command(condition.remedy().orElse(""))
+            @if(incident.impact().isPresent())<p><strong>Impact:</strong> ${incident.impact().get()}</p>@endif
+            @if(incident.coverage().isPresent())<p><strong>Backups:</strong> ${incident.coverage().get()}</p>@endif
+            @template.command(incident.next().orElse(""))
           </div>
         @endfor
         @if(status.operation().isPresent())
@@ -31,7 +34,7 @@
         @for(var decision : decisions)
           <div class="notice stack">
             <p><strong>Automatic repair:</strong> ${Text.printable(decision.reason())} <small>${decision.label()}, since ${TimeRange.second(decision.since())}</small></p>
-            @template.command(decision.remedy().orElse(""))
+            @template.command(status.unlisted(decision.remedy().orElse("")))
           </div>
         @endfor
       </section>

@@ -8,6 +8,7 @@ import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Conditions;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.daemon.metrics.ClusterCollector;
@@ -371,7 +372,13 @@ final class ClusterSupervisor implements AutoCloseable {
     private void check(String name, ClusterCollector collector, ConditionMonitor monitor) {
         var found = collector.conditions(monitor.active());
         if (found.isPresent() && !closed) {
-            notifier.update(name, monitor.check(found.get(), automation.clock().instant()));
+            var active = monitor.check(found.get(), automation.clock().instant());
+            notifier.update(
+                    name,
+                    active,
+                    active.stream().anyMatch(Condition::needsAttention)
+                            ? collector.context()
+                            : Optional.empty());
             heartbeat.checked(name, collector.backupProblem(found.get()));
         }
     }

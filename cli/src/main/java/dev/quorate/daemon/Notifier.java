@@ -4,6 +4,7 @@ import dev.quorate.app.notify.Alert;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.Outbox;
 import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.Incident;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -11,10 +12,14 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /// Sends conditions to the channels while this daemon is active. Each channel has its own thread,
@@ -24,6 +29,13 @@ final class Notifier implements AutoCloseable {
 
     /// Alertmanager forgets its alerts when it restarts.
     private static final Duration RESEND_INTERVAL = Duration.ofSeconds(30);
+
+    /// The time that a consequence has to end after its cause, before it is sent as an incident of
+    /// its own.
+    private static final Duration RECOVERY_TIME = Duration.ofSeconds(30);
+
+    /// When each alert, by its labels, was last a consequence of another.
+    private final Map<Map<String, String>, Instant> consequences = new ConcurrentHashMap<>();
 
     private final DaemonConfig config;
     private final InstantSource clock;
@@ -44,10 +56,35 @@ final class Notifier implements AutoCloseable {
 
     /// Queues the differences from the cluster's previous conditions.
     void update(String cluster, List<Condition> active) {
+        update(cluster, active, Optional.empty());
+    }
+
+    /// Notifies once for each incident, under the name of its most severe condition.
+    void update(String cluster, List<Condition> active, Optional<Incident.Context> context) {
         var now = clock.instant();
-        var alerts =
-                active.stream().map(each -> Alert.of(cluster, each, config.labels(), now)).toList();
-        outboxes.forEach(outbox -> outbox.update(cluster::equals, alerts, now));
+        consequences
+                .values()
+                .removeIf(seen -> Duration.between(seen, now).abs().compareTo(RECOVERY_TIME) > 0);
+        var alerts = new ArrayList<Alert>();
+        for (var incident : Incident.of(active, context)) {
+            for (var condition : incident.conditions()) {
+                alerts.add(Alert.of(cluster, condition, incident, config.labels(), now));
+                if (condition.type() != incident.first().type()) {
+                    consequences.put(alerts.getLast().labels(), now);
+                }
+            }
+        }
+        outboxes.forEach(outbox ->
+                outbox.update(
+                        cluster::equals,
+                        alerts.stream()
+                                // An alert that was sent before its cause was known must not be
+                                // reported as resolved.
+                                .filter(alert ->
+                                        !consequences.containsKey(alert.labels())
+                                                || outbox.isFiring(alert))
+                                .toList(),
+                        now));
     }
 
     /// Leaves a cluster's alerts to another daemon.

@@ -74,7 +74,11 @@ class NotificationsIT {
             var own = receiver.await("/hook", QUORUM_LOST, "firing");
             assertThat(own.at("/labels/cluster").asString()).isEqualTo("prod");
             assertThat(own.at("/labels/site").asString()).isEqualTo("zürich");
-            assertThat(own.at("/annotations/description").asString()).startsWith("Run: quorate ");
+            assertThat(own.at("/annotations/description").asString())
+                    .startsWith("Run: quorate ")
+                    .contains("Impact: writes and linearizable reads fail", "Backups: ");
+            assertThat(own.at("/annotations/summary").asString())
+                    .contains("quorum is lost; prod-1 and prod-2 are down");
             var forwarded = receiver.await("/direct", QUORUM_LOST, "firing");
             assertThat(own.path("fingerprint")).isEqualTo(forwarded.path("fingerprint"));
             assertThat(own.propertyNames()).hasSameElementsAs(forwarded.propertyNames());
@@ -86,6 +90,8 @@ class NotificationsIT {
                                     .asString())
                     .endsWith("#quorum-is-lost");
             receiver.await("/rules", "EtcdMajorityDown", "firing");
+            assertThat(receiver.alerts("/hook", "QuorateArchiveFailing")).isEmpty();
+            assertThat(receiver.alerts("/hook", "QuorateNoFailureTolerance")).isEmpty();
 
             quorate.succeed("cluster", "resume", "prod", "--yes");
 

@@ -3,6 +3,7 @@ package dev.quorate.tests.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.tests.fixture.BusyProcessors;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.FaultyProxy.Action;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -78,6 +79,26 @@ class ConditionsIT {
     }
 
     @Test
+    void starvedDaemonAndStatusReportNoOutage() throws Exception {
+        quorate.create("dev", 3, "3.6.16");
+        try (var _ = BusyProcessors.start()) {
+            var daemon = quorate.start("daemon", "run", "--listen", "off");
+            await().atMost(DEADLINE.multipliedBy(2))
+                    .until(() ->
+                            quorate.run("cluster", "status", "-o", "json")
+                                    .expect(0)
+                                    .json()
+                                    .at("/protection/archivedRevision")
+                                    .isNumber());
+            assertThat(daemon.errors())
+                    .doesNotContain(
+                            "condition=Unreachable",
+                            "condition=QuorumLost",
+                            "condition=MemberUnhealthy");
+        }
+    }
+
+    @Test
     void frozenMembersAreUnreachableAndNoReasonForAChange() throws Exception {
         var cluster = quorate.create("dev", 3, "3.6.16");
         var follower =
@@ -87,13 +108,11 @@ class ConditionsIT {
                         .orElseThrow();
         ScheduledCluster.signal(cluster.process(follower.path("host").asString()).pid(), "STOP");
 
-        var one = quorate.run("cluster", "status", "--deadline", "3s").expect(3);
+        var one = quorate.run("cluster", "status").expect(3);
         assertThat(one.out())
                 .containsPattern(
                         follower.path("name").asString() + " +\\S+ +- +unreachable +- +- +-");
-        assertThat(one.err())
-                .contains("timed out", "--deadline 10s")
-                .doesNotContain("apply", "replace", "restart");
+        assertThat(one.err()).contains("timed out").doesNotContain("apply", "replace", "restart");
 
         for (var process : cluster.memberProcesses()) {
             ScheduledCluster.signal(process.pid(), "STOP");

@@ -168,14 +168,14 @@ class ServerRepairIT {
             members.forEach(host -> host.succeed("systemctl stop ssh; pkill -x sshd || true"));
             awaitProbeAfter(GRACE.multipliedBy(3));
             assertThat(text(status().expect(0)))
-                    .contains("3/3 healthy", "SSH is unreachable on host h1 (etcd responds)");
+                    .contains("3/3 healthy", "cannot log in to host h1 (etcd responds)");
             members.forEach(host -> host.succeed("systemctl start ssh"));
 
             fleet.host(3).succeed(dropManager);
             awaitStatus("still reaches it");
             awaitProbeAfter(GRACE.multipliedBy(3));
             assertThat(text(status().expect(3)))
-                    .contains("prod-3 is unreachable: neither SSH nor etcd responds on host h3");
+                    .contains("prod-3 is unreachable: neither SSH nor etcd responds");
 
             members.forEach(host -> host.succeed(dropManager));
             awaitProbeAfter(GRACE.multipliedBy(3));

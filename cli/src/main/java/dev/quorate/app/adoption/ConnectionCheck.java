@@ -12,6 +12,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -166,11 +167,17 @@ public final class ConnectionCheck {
         try {
             etcd.logIn(endpoint, DEADLINE);
             var list = etcd.members(endpoint, false, DEADLINE);
-            // kine implements a few calls for the Kubernetes API server, with empty headers.
-            if (list.clusterId() == 0) {
-                throw notEtcd(url, "it reports no cluster ID");
-            }
             var probe = etcd.probe(endpoint, DEADLINE);
+            if (list.clusterId() == 0) {
+                // kine implements a few calls for the Kubernetes API server, with empty headers.
+                throw probe.status().filter(status -> status.clusterId() != 0).isEmpty()
+                        ? notEtcd(url, "it reports no cluster ID")
+                        : badInput(
+                                ErrorCode.NOT_ETCD,
+                                url + ExternalObserver.PROXY,
+                                "pass the members' own client URLs in --endpoints; they are the"
+                                        + " proxy's --endpoints");
+            }
             var status =
                     probe.status()
                             .orElseThrow(() ->

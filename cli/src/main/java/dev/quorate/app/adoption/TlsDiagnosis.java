@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 
 /// Checks the credential files, and finds out why a connection failed. gRPC reports most TLS
@@ -35,19 +34,15 @@ final class TlsDiagnosis {
     private TlsDiagnosis(ExternalSpec spec, Instant now) throws IOException {
         this.spec = spec;
         this.now = now;
-        var trusted =
-                spec.caFile().isPresent()
-                        ? Tls.certificates(spec.caFile().get())
-                        : spec.usesTls() ? Tls.machineCas() : List.<X509Certificate>of();
         if (spec.client().isPresent()) {
             var files = spec.client().get();
             Tls.checkMatch(files.certFile(), files.keyFile());
             client = Optional.of(Tls.certificates(files.certFile()).getFirst());
-            probe = HandshakeProbe.as(files.certFile(), files.keyFile(), trusted);
+
         } else {
             client = Optional.empty();
-            probe = HandshakeProbe.anonymous(trusted);
         }
+        probe = ClientCredentials.of(spec).handshakes();
     }
 
     /// @throws OperatorException if a file cannot be used

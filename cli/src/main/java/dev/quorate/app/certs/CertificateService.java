@@ -108,8 +108,7 @@ public record CertificateService(AppContext app) {
                             var first = prober.probe(address, endpoint.port(), timeout);
                             return first instanceof HandshakeResult.TimedOut
                                             && endpoint.mustBeReachable()
-                                    ? prober.probe(
-                                            address, endpoint.port(), Probes.retryDeadline(timeout))
+                                    ? prober.probe(address, endpoint.port(), Probes.CONFIRM)
                                     : first;
                         }));
             }

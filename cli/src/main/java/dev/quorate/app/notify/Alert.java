@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.Incident;
 
 import java.time.Instant;
 import java.util.HexFormat;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// A condition in Alertmanager's data model.
 ///
@@ -29,7 +31,11 @@ public record Alert(
 
     /// @param extra the labels from `daemon.yaml`
     public static Alert of(
-            String cluster, Condition condition, Map<String, String> extra, Instant now) {
+            String cluster,
+            Condition condition,
+            Incident incident,
+            Map<String, String> extra,
+            Instant now) {
         var labels = new TreeMap<>(extra);
         labels.put("alertname", "Quorate" + condition.type().text());
         labels.put("cluster", cluster);
@@ -38,9 +44,15 @@ public record Alert(
         if (!condition.subject().isEmpty()) {
             labels.put("subject", condition.subject());
         }
-        var summary = Text.printable(cluster + ": " + condition.message());
+        var summary = Text.printable(cluster + ": " + incident.summary());
         var annotations = new TreeMap<>(Map.of("summary", Text.shortened(summary, SUMMARY_MAX)));
-        condition.remedy().ifPresent(remedy -> annotations.put("description", "Run: " + remedy));
+        Stream.of(
+                        incident.next().map("Run: "::concat),
+                        incident.impact().map("Impact: "::concat),
+                        incident.coverage().map("Backups: "::concat))
+                .flatMap(Optional::stream)
+                .reduce((one, other) -> one + "\n" + other)
+                .ifPresent(text -> annotations.put("description", text));
         var since = condition.since().filter(now::isAfter).orElse(now);
         return new Alert(labels, annotations, since, Optional.empty());
     }

@@ -159,6 +159,10 @@ public final class Outbox {
         save();
     }
 
+    public synchronized boolean isFiring(Alert alert) {
+        return absent(List.of(alert), firing).isEmpty();
+    }
+
     /// Returns the alerts that have begun and not ended.
     synchronized List<Alert> firing() {
         return List.copyOf(firing);

@@ -13,6 +13,7 @@ import java.util.Optional;
 /// @param clusterId empty if no member returned the member list
 /// @param lineage the lineage that a backup taken now would belong to
 /// @param conditions most severe first
+/// @param incidents the conditions, grouped by their cause
 /// @param leader the leader's member ID
 /// @param revision empty if no member responded
 /// @param confirmed whether the member list was confirmed by a linearizable read
@@ -26,6 +27,7 @@ public record ClusterStatus(
         Optional<String> lineage,
         Health health,
         List<Condition> conditions,
+        List<Incident> incidents,
         QuorumStatus quorum,
         Optional<String> leader,
         Optional<Long> revision,
@@ -63,6 +65,28 @@ public record ClusterStatus(
                         .sorted()
                         .reduce((one, other) -> one + "/" + other)
                         .orElse("unknown");
+    }
+
+    /// Returns whether an incident already says what the daemon has decided.
+    public boolean explains(DaemonDecision decision) {
+        return decision.code()
+                .filter(code ->
+                        code.equals("PAUSED")
+                                ? has(Condition.Type.REPAIR_PAUSED)
+                                : code.startsWith("QUORUM_")
+                                        && incidents.stream()
+                                                .anyMatch(each -> each.impact().isPresent()))
+                .isPresent();
+    }
+
+    /// Returns the commands that no incident lists, one per line.
+    public String unlisted(String commands) {
+        var listed =
+                incidents.stream()
+                        .flatMap(each -> each.next().stream())
+                        .flatMap(String::lines)
+                        .toList();
+        return String.join("\n", commands.lines().filter(line -> !listed.contains(line)).toList());
     }
 
     public boolean has(Condition.Type type) {

@@ -38,6 +38,7 @@ public record Condition(
     public enum Type {
         NOT_MONITORED("NotMonitored", Severity.CRITICAL),
         CERTIFICATE_INVALID("CertificateInvalid", Severity.CRITICAL),
+        ACCESS_REFUSED("AccessRefused", Severity.CRITICAL),
         UNREACHABLE("Unreachable", Severity.CRITICAL),
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),
         ALARM("Alarm", Severity.CRITICAL),

@@ -7,7 +7,6 @@ import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.EndpointsHook;
-import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.RestoreSuggestion;
@@ -73,7 +72,7 @@ public final class Conditions {
             Diagnosis diagnosis)
             throws IOException {
         var spec = recovery.spec();
-        var conditions = new ArrayList<>(availability(spec, view, diagnosis));
+        var conditions = new ArrayList<>(Availability.of(spec, view, diagnosis));
         var invalid =
                 CertificateValidity.check(spec, certificates, view, recovery.now())
                         .or(() -> EscrowCondition.otherAuthorities(state, spec, view));
@@ -91,19 +90,7 @@ public final class Conditions {
                 .readIfValid()
                 .flatMap(last -> last.condition(spec, view))
                 .ifPresent(conditions::add);
-        for (var host : view.hosts()) {
-            if (!host.spec().local() && !host.reachable()) {
-                var etcd = host.answered().isPresent() ? " (etcd responds)" : "";
-                conditions.add(
-                        Condition.of(
-                                        Type.SSH_UNREACHABLE,
-                                        host.name(),
-                                        "SSH is unreachable on host %s%s: %s"
-                                                .formatted(
-                                                        host.name(), etcd, host.inspectionError()))
-                                .withRemedy("quorate host check -c " + spec.name()));
-            }
-        }
+        conditions.addAll(Availability.ssh(spec, view));
         var superseded =
                 view.hosts().stream().filter(HostView::superseded).map(HostView::name).toList();
         if (!superseded.isEmpty() && state.record().state() == State.ACTIVE) {
@@ -264,149 +251,6 @@ public final class Conditions {
                         remedy.orElse(
                                 "quorate backup list -c %s  # checks the store again"
                                         .formatted(cluster)));
-    }
-
-    /// Returns the conditions that concern quorum, members and alarms.
-    static List<Condition> availability(ClusterSpec spec, ClusterView view, Diagnosis diagnosis) {
-        var members = MemberStatus.of(view, diagnosis.stopped());
-        var quorum = view.quorum();
-        var external = spec.external().isPresent();
-        var silent = members.stream().filter(MemberStatus::late).toList();
-        var onlySilent =
-                members.stream()
-                        .allMatch(member ->
-                                member.late() || member.state() == MemberStatus.State.HEALTHY);
-        var repair =
-                external
-                        ? "quorate dr runbook -c " + spec.name()
-                        : diagnosis
-                                .remedy()
-                                .orElseGet(() -> repairCommand(spec.name(), view, members));
-        // A member that does not answer in time may be healthy, so it is no reason for a change.
-        var remedy =
-                onlySilent && !silent.isEmpty() && !external
-                        ? inspectCommand(spec.name(), view, silent.getFirst())
-                        : repair;
-        // A linearizable read needs a quorum, even if too few members answered this machine.
-        // A member without quorum forgets its leader within an election timeout.
-        var serving =
-                view.answers().stream()
-                        .anyMatch(answer ->
-                                answer.linearizable()
-                                        || (onlySilent && answer.leader().isPresent()));
-        var conditions = new ArrayList<Condition>();
-        if (view.answers().isEmpty()) {
-            conditions.add(
-                    Condition.of(
-                            Type.UNREACHABLE, "no member is responding" + view.endpointProblem()));
-        } else if (view.membership().isEmpty()) {
-            conditions.add(
-                    Condition.of(
-                            serving ? Type.UNREACHABLE : Type.QUORUM_LOST,
-                            "no member returned the member list"));
-        } else if (!quorum.held()
-                && !(serving && quorum.healthy() + silent.size() >= quorum.required())) {
-            conditions.add(Condition.of(Type.QUORUM_LOST, "quorum is lost"));
-        } else if (quorum.faultTolerance() == 0
-                && quorum.healthy() < quorum.voters()
-                && !view.partlyObserved()) {
-            conditions.add(
-                    Condition.of(Type.NO_FAILURE_TOLERANCE, "the next failure loses quorum"));
-        }
-        conditions.replaceAll(condition -> condition.withRemedy(remedy));
-        for (var alarm : view.alarms().keySet()) {
-            conditions.add(
-                    Condition.of(
-                                    Type.ALARM,
-                                    alarm,
-                                    "etcd rejects writes: it raised a %s alarm".formatted(alarm))
-                            .withRemedy(
-                                    alarm.equals(Alarm.NOSPACE)
-                                            ? "quorate cluster defrag -c " + spec.name()
-                                            : repair));
-        }
-        if (view.membership().isPresent() && quorum.voters() < spec.members()) {
-            conditions.add(
-                    Condition.of(
-                                    Type.MEMBERS_MISSING,
-                                    "the cluster has %s, the spec requires %d"
-                                            .formatted(
-                                                    Text.count(quorum.voters(), "voter"),
-                                                    spec.members()))
-                            .withRemedy(repair));
-        }
-        for (var member : members) {
-            if (external && member.state() == MemberStatus.State.UNKNOWN) {
-                conditions.add(
-                        Condition.of(
-                                Type.MEMBER_UNREACHABLE,
-                                member.label(),
-                                "the health of %s is unknown: it has never been reachable from this machine"
-                                        .formatted(member.label())));
-            } else if (member.state() != MemberStatus.State.HEALTHY
-                    && !(external && member.state() == MemberStatus.State.LEARNING)) {
-                var logs =
-                        member.state() == MemberStatus.State.CRASHED && quorum.held()
-                                ? "quorate member logs %s -c %s\n"
-                                        .formatted(member.label(), spec.name())
-                                : "";
-                conditions.add(
-                        Condition.of(Type.MEMBER_UNHEALTHY, member.label(), describe(member, view))
-                                .withRemedy(
-                                        member.late() && !external
-                                                ? inspectCommand(spec.name(), view, member)
-                                                : logs + remedy));
-            }
-        }
-        return conditions;
-    }
-
-    /// Says which of SSH and etcd are unreachable on a server.
-    private static String describe(MemberStatus member, ClusterView view) {
-        var server =
-                view.host(member.host())
-                        .filter(host -> !host.spec().local() && host.answered().isEmpty());
-        if (server.isEmpty()
-                || (server.get().reachable() && member.state() != MemberStatus.State.UNREACHABLE)) {
-            return member.describe();
-        }
-        return (server.get().reachable()
-                        ? "%s is running on host %s, but etcd is unreachable"
-                        : "%s is unreachable: neither SSH nor etcd responds on host %s")
-                .formatted(member.label(), member.host());
-    }
-
-    private static String inspectCommand(String cluster, ClusterView view, MemberStatus member) {
-        var server =
-                view.host(member.host()).filter(host -> !host.spec().local() && !host.reachable());
-        if (server.isEmpty()) {
-            return "quorate member logs %s -c %s".formatted(member.label(), cluster);
-        }
-        var check = "quorate host check -c " + cluster;
-        // If no server is reachable, the cause is probably on this machine.
-        if (server.get().answered().isPresent()
-                || view.hosts().stream().noneMatch(HostView::reachable)) {
-            return check;
-        }
-        return view.quorum().held()
-                ? "%s\nquorate member replace %s -c %s  # if its host is lost"
-                        .formatted(check, member.label(), cluster)
-                : "%s\nquorate dr recover-quorum -c %s  # if the hosts are lost"
-                        .formatted(check, cluster);
-    }
-
-    private static String repairCommand(
-            String cluster, ClusterView view, List<MemberStatus> members) {
-        var quorum = view.quorum();
-        // `cluster apply` can do nothing about a server that it cannot reach.
-        if (view.hosts().stream().noneMatch(host -> host.spec().local() || host.reachable())) {
-            return "quorate host check -c " + cluster;
-        }
-        return members.stream()
-                .filter(member -> quorum.held() && member.needsReplacement())
-                .findFirst()
-                .map(member -> "quorate member replace %s -c %s".formatted(member.label(), cluster))
-                .orElse("quorate cluster apply -c " + cluster);
     }
 
     /// Warns when a quarter of the lifetime is left. The daemon renews at one third, so the renewal

@@ -31,7 +31,7 @@ final class EscrowCondition {
                 view.hosts().stream()
                         .filter(host -> host.owned() && host.running())
                         .anyMatch(host ->
-                                host.probe() instanceof NoResponse(var reason)
+                                host.probe() instanceof NoResponse(var reason, var _)
                                         && reason.contains("TLS failed"));
         if (!rejected
                 || !view.answers().isEmpty()

@@ -9,6 +9,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.Conditions.Diagnosis;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
@@ -17,6 +18,7 @@ import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -26,6 +28,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.kubeadm.ControlPlaneReport;
 
 import org.jspecify.annotations.Nullable;
@@ -41,12 +44,12 @@ import java.util.Optional;
 /// Reports the status of clusters and of the daemon. It changes no cluster, but it updates a record
 /// that the hosts show to be outdated.
 public record StatusService(AppContext app) {
-    /// The default time that a member has to respond. With the retry, a dead member costs twice as
-    /// much.
+    /// The default time that a member has to respond. A member that misses it gets
+    /// [Probes#CONFIRM].
     public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
-    /// Generous, because `cluster list` has no option to extend it on a busy machine.
-    private static final Duration LIST_PROBE_TIMEOUT = AppContext.PROBE_TIMEOUT;
+    /// How long an archive that was current shows that the cluster has quorum.
+    private static final Duration ARCHIVE_EVIDENCE = Duration.ofSeconds(10);
 
     /// Probes a cluster and returns its status.
     ///
@@ -64,9 +67,25 @@ public record StatusService(AppContext app) {
         AppContext.requireNotDestroyed(cluster);
         ControlPlaneReport.catchUp(cluster, app.stateRoot());
         var indexes = cluster.state().appliedIndexes();
-        var view = cluster.observeForStatus(timeout);
+        var view = cluster.observeForStatus(timeout, Probes.CONFIRM);
+        if (archiveContradicts(cluster.state(), view)) {
+            view = cluster.observeForStatus(Probes.CONFIRM, Probes.CONFIRM);
+        }
         var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
         return status(cluster, view, certificates, indexes);
+    }
+
+    /// Returns whether probes that timed out suggest an outage, although the archive has just
+    /// advanced.
+    public static boolean archiveContradicts(StoredClusterState state, ClusterView view)
+            throws IOException {
+        return view.quorumInDoubt()
+                && ArchiverHeartbeat.read(state)
+                        .flatMap(ArchiverHeartbeat::currentAsOf)
+                        .filter(time ->
+                                Duration.between(time, view.at()).abs().compareTo(ARCHIVE_EVIDENCE)
+                                        < 0)
+                        .isPresent();
     }
 
     /// Evaluates a completed probe.
@@ -81,8 +100,7 @@ public record StatusService(AppContext app) {
         // A diagnosis reads the whole journal, so it is skipped while all members are healthy.
         var diagnosis =
                 cluster.isExternal()
-                                || Conditions.availability(cluster.spec(), view, Diagnosis.NONE)
-                                        .isEmpty()
+                                || Availability.of(cluster.spec(), view, Diagnosis.NONE).isEmpty()
                         ? Diagnosis.NONE
                         : diagnose(cluster, view, cluster.history(new Intent.Repair(), indexes));
         var incomplete = IncompleteLifecycle.of(cluster);
@@ -97,6 +115,7 @@ public record StatusService(AppContext app) {
         var store = ActiveConditions.store(cluster.state()).filter(_ -> recovery.daemonRunning());
         var conditions =
                 Conditions.of(cluster.state(), view, recovery, certificates, store, diagnosis);
+        var incidents = Incident.of(conditions, Optional.of(new Incident.Context(view, recovery)));
         var health = Health.of(conditions);
         var quorum = view.quorum();
         return new ClusterStatus(
@@ -107,6 +126,7 @@ public record StatusService(AppContext app) {
                 lineage(cluster, view),
                 health,
                 conditions,
+                incidents,
                 new ClusterStatus.QuorumStatus(
                         quorum.voters(),
                         quorum.healthy(),
@@ -129,18 +149,18 @@ public record StatusService(AppContext app) {
                         new ClusterStatus.RunningOperation(
                                 holder.command(), holder.user(), holder.since(), holder.pid())),
                 RemediationStatus.of(cluster, view.at()),
-                next(conditions, health));
+                next(incidents, health));
     }
 
-    /// Joins the remedies of the conditions behind the verdict, or of the warnings if the cluster
-    /// is healthy.
-    private static Optional<String> next(List<Condition> conditions, Health health) {
-        return conditions.stream()
-                .filter(condition ->
+    /// Joins the remedies of the incidents behind the verdict, or of the warnings if the cluster is
+    /// healthy.
+    private static Optional<String> next(List<Incident> incidents, Health health) {
+        return incidents.stream()
+                .filter(incident ->
                         health == Health.HEALTHY
-                                ? condition.severity() == Condition.Severity.WARNING
-                                : condition.affectsHealth())
-                .flatMap(condition -> condition.remedy().stream())
+                                ? incident.first().needsAttention()
+                                : incident.first().affectsHealth())
+                .flatMap(incident -> incident.next().stream())
                 .flatMap(String::lines)
                 .distinct()
                 .reduce((first, second) -> first + "\n" + second);
@@ -208,7 +228,7 @@ public record StatusService(AppContext app) {
                                         ? "unknown"
                                         : cluster.spec().version().toString());
                 if (state != State.DESTROYED) {
-                    var status = status(cluster, LIST_PROBE_TIMEOUT);
+                    var status = status(cluster, PROBE_TIMEOUT);
                     clusters.add(ClusterSummary.of(status).in(state));
                 } else if (includeDestroyed) {
                     clusters.add(

@@ -1,8 +1,6 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.Text;
 import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.MemberStatus.State;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
@@ -33,14 +31,10 @@ import java.time.Duration;
                     + " indexes and the certificate expiry.",
             "The exit code follows the verdict: 0 HEALTHY, 3 DEGRADED, 4 CRITICAL (quorum is lost,"
                 + " etcd rejects writes, a certificate is outside its validity, or the RPO or RTO"
-                + " objective is missed), 10 UNKNOWN (no member responds). Warnings do not change"
-                + " it. Set NO_COLOR to disable color."
+                + " objective is missed), 10 UNKNOWN (no member responds or all refuse access)."
+                + " Warnings do not change it. Set NO_COLOR to disable color."
         },
-        footer = {
-            "  quorate cluster status prod",
-            "  quorate cluster status prod -o json",
-            "  quorate cluster status prod --deadline 10s"
-        })
+        footer = {"  quorate cluster status prod", "  quorate cluster status prod -o json"})
 public final class ClusterStatusCommand extends BaseCommand {
     @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c)")
     private @Nullable String name;
@@ -50,7 +44,7 @@ public final class ClusterStatusCommand extends BaseCommand {
             paramLabel = "DURATION",
             converter = DurationOption.class,
             description =
-                    "Time that each member has to respond; a probe that times out is retried once"
+                    "Time that each member has to respond; a probe that fails is repeated with 5s"
                             + " (default: 1s)")
     private Duration deadline = StatusService.PROBE_TIMEOUT;
 
@@ -64,49 +58,18 @@ public final class ClusterStatusCommand extends BaseCommand {
         return ExitCode.of(status.health());
     }
 
-    /// Returns whether a longer deadline could help. It cannot if too few members are running, or
-    /// if they failed for another reason, such as TLS.
-    private static boolean deadlineMayBeTooShort(ClusterStatus status) {
-        var late =
-                status.members().stream()
-                        .filter(member ->
-                                member.state() == State.SLOW
-                                        || member.state() == State.UNRESPONSIVE
-                                        || (member.state() == State.UNREACHABLE
-                                                && member.problem()
-                                                        .filter(problem ->
-                                                                problem.contains("timed out"))
-                                                        .isPresent()))
-                        .count();
-        return status.members().isEmpty()
-                ? status.conditions().stream()
-                        .anyMatch(condition -> condition.message().contains("timed out"))
-                : late > 0 && status.quorum().healthy() + late >= status.quorum().required();
-    }
-
     private void printText(ClusterStatus status) {
-        print(terminal(), environment(), status, output.format, deadline);
+        print(terminal(), environment(), status, output.format);
     }
 
     /// Prints a status as text.
-    ///
-    /// @param deadline the time that each member had to respond
     public static void print(
-            Terminal terminal,
-            Environment environment,
-            ClusterStatus status,
-            Format format,
-            Duration deadline) {
+            Terminal terminal, Environment environment, ClusterStatus status, Format format) {
         new StatusView(status, format == Format.WIDE, StatusView.useColor(environment))
                 .lines()
                 .forEach(terminal::data);
         terminal.data("");
         MemberTable.print(terminal, status.members(), format);
-        if (deadlineMayBeTooShort(status)) {
-            terminal.note(
-                    "note:  members had %s to serve a linearizable read; on a busy machine, try --deadline 10s"
-                            .formatted(Text.duration(deadline)));
-        }
         status.next().ifPresent(next -> terminal.note("\nNext: " + next.replace("\n", "\n      ")));
     }
 }

@@ -1,10 +1,9 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.Text;
 import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.DaemonDecision;
+import dev.quorate.app.status.Incident;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -55,6 +54,9 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                     status.health().name(),
                                     "\033[1;%dm$0\033[0m".formatted(ansiColor())));
         }
+        status.incidents().stream()
+                .flatMap(each -> each.impact().stream())
+                .forEach(text -> add(lines, "Impact", text));
         add(lines, "Quorum", quorum());
         add(lines, "Database", database());
         add(lines, "Backups", backups(status.backup(), recovery));
@@ -95,12 +97,12 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                 .daemonPid()
                 .ifPresent(pid ->
                         add(lines, "Daemon", "running (pid %d)%s".formatted(pid, decisions())));
-        for (var condition : status.conditions()) {
-            if (!condition.affectsHealth()) {
+        for (var incident : status.incidents()) {
+            if (!incident.first().affectsHealth()) {
                 add(
                         lines,
-                        condition.severity() == Condition.Severity.WARNING ? "Warning" : "Note",
-                        condition.message());
+                        incident.first().needsAttention() ? "Warning" : "Note",
+                        incident.summary());
             }
         }
         return lines;
@@ -115,9 +117,9 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
 
     private String verdict() {
         var causes =
-                status.conditions().stream()
-                        .filter(Condition::affectsHealth)
-                        .map(Condition::message)
+                status.incidents().stream()
+                        .filter(incident -> incident.first().affectsHealth())
+                        .map(Incident::summary)
                         .toList();
         return status.health() + (causes.isEmpty() ? "" : ": " + String.join("; ", causes));
     }
@@ -259,12 +261,12 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                 .orElse(""));
     }
 
-    /// Lists the daemon's current actions, waits and refusals. A pause has its own line.
+    /// Lists the daemon's current actions, waits and refusals. Incidents have their own lines.
     private String decisions() {
         return status.automation().decision().stream()
                 .flatMap(DaemonDecision::all)
                 .filter(decision -> !decision.healthy())
-                .filter(decision -> !decision.code().equals(Optional.of(ErrorCode.PAUSED.name())))
+                .filter(decision -> !status.explains(decision))
                 .map(decision -> "; %s: %s".formatted(decision.label(), decision.reason()))
                 .collect(Collectors.joining());
     }

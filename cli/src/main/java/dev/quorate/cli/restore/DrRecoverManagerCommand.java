@@ -1,7 +1,6 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.recovery.ManagerRecovery;
 import dev.quorate.cli.cluster.ClusterStatusCommand;
 import dev.quorate.cli.command.BaseCommand;
@@ -113,12 +112,7 @@ public final class DrRecoverManagerCommand extends BaseCommand {
         cluster.status()
                 .ifPresent(status -> {
                     terminal.data("");
-                    ClusterStatusCommand.print(
-                            terminal,
-                            environment(),
-                            status,
-                            output.format,
-                            AppContext.PROBE_TIMEOUT);
+                    ClusterStatusCommand.print(terminal, environment(), status, output.format);
                 });
         terminal.data("");
     }

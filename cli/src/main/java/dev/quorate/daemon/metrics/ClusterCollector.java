@@ -6,8 +6,10 @@ import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Conditions;
+import dev.quorate.app.status.Incident;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.app.status.StatusService;
 import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
@@ -92,6 +94,10 @@ public final class ClusterCollector implements ReconcileListener {
     public void observed(ClusterSpec spec, ClusterView view, Duration took) {
         progressed();
         probeDurations.add(took);
+        // If the doubt lasts, the cluster is reported as not monitored.
+        if (read(() -> StatusService.archiveContradicts(state, view), false)) {
+            return;
+        }
         monitoredAt = clock.instant();
         // An external cluster has one certificate, which its owner renews without an operation.
         var read = due() || spec.external().isPresent() ? readCertificates(spec) : certificates();
@@ -250,6 +256,20 @@ public final class ClusterCollector implements ReconcileListener {
         var reported =
                 active.stream().anyMatch(each -> each.type() == Condition.Type.NOT_MONITORED);
         return notMonitored(reported).map(added -> with(active, added)).or(this::probedConditions);
+    }
+
+    /// Returns what notifications say besides the conditions, or empty before the first probe.
+    public Optional<Incident.Context> context() {
+        return lastProbe()
+                .flatMap(last ->
+                        read(
+                                () ->
+                                        Optional.of(
+                                                new Incident.Context(
+                                                        last.view(),
+                                                        RecoveryStatus.of(
+                                                                state, last.spec(), true, clock))),
+                                Optional.empty()));
     }
 
     private Optional<List<Condition>> probedConditions() {

@@ -2,7 +2,7 @@ package dev.quorate.web.pages;
 
 import dev.quorate.Text;
 import dev.quorate.app.activity.BackupDay;
-import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.Incident;
 import dev.quorate.app.status.LiveStatus;
 
 import java.time.Instant;
@@ -21,9 +21,9 @@ record OverviewRow(
     static OverviewRow of(LiveStatus.Entry entry, List<BackupDay> days, Instant now) {
         var conditions =
                 entry.status().stream()
-                        .flatMap(status -> status.conditions().stream())
-                        .filter(Condition::needsAttention)
-                        .map(Condition::message);
+                        .flatMap(status -> status.incidents().stream())
+                        .filter(incident -> incident.first().needsAttention())
+                        .map(Incident::summary);
         var causes =
                 Stream.concat(Verdict.staleness(entry, now).stream(), conditions)
                         .distinct()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import com.sun.net.httpserver.HttpServer;
 
 import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.Incident;
 import dev.quorate.manager.json.RecordFile;
 
 import org.junit.jupiter.api.Test;
@@ -54,7 +55,14 @@ class OutboxTest {
                                         member,
                                         Optional.empty(),
                                         Optional.empty()))
-                        .map(condition -> Alert.of(cluster, condition, Map.of(), NOON))
+                        .map(condition ->
+                                Alert.of(
+                                        cluster,
+                                        condition,
+                                        Incident.of(List.of(condition), Optional.empty())
+                                                .getFirst(),
+                                        Map.of(),
+                                        NOON))
                         .toList();
         outbox.update(cluster::equals, alerts, NOON);
     }

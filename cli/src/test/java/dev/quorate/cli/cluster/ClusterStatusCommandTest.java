@@ -208,6 +208,7 @@ class ClusterStatusCommandTest {
                         "lineage",
                         "health",
                         "conditions",
+                        "incidents",
                         "quorum",
                         "leader",
                         "revision",

@@ -96,7 +96,7 @@ public final class CertificateValidity {
             // that was restored from a copy lacks the newer members.
             var member = host.identity().orElseThrow().member();
             if (host.spec().local()
-                    && host.probe() instanceof NoResponse(var reason)
+                    && host.probe() instanceof NoResponse(var reason, var _)
                     && reason.contains("TLS failed")
                     && certificates.stream()
                             .noneMatch(each ->
@@ -111,7 +111,7 @@ public final class CertificateValidity {
         return Stream.concat(
                         hosts.stream().map(HostView::probe),
                         view.endpoints().stream().map(EndpointView::probe))
-                .map(probe -> probe instanceof NoResponse(var reason) ? reason : "")
+                .map(probe -> probe instanceof NoResponse(var reason, var _) ? reason : "")
                 .filter(reason -> reason.contains(EtcdException.INVALID_CERTIFICATE))
                 .findFirst()
                 .map(reason -> new Refuse(ErrorCode.CERT_EXPIRED, reason, renew));

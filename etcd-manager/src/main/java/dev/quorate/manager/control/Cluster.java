@@ -334,32 +334,43 @@ public final class Cluster implements AutoCloseable {
     /// Observes the cluster using a different spec than the stored one.
     public ClusterView observe(ClusterSpec spec, Duration deadline)
             throws IOException, InterruptedException {
-        return observe(spec, deadline, Observer.Purpose.CHANGE);
+        return observe(spec, deadline, brief(deadline), Observer.Purpose.CHANGE);
     }
 
     /// Observes the cluster for a report. A dead server delays it by no more than the deadline and
     /// its retry.
     public ClusterView observeForStatus(Duration deadline)
             throws IOException, InterruptedException {
-        return observe(spec(), deadline, Observer.Purpose.STATUS);
+        return observeForStatus(deadline, brief(deadline));
     }
 
-    private ClusterView observe(ClusterSpec spec, Duration deadline, Observer.Purpose purpose)
+    /// @param retry the deadline for a call that failed once
+    public ClusterView observeForStatus(Duration deadline, Duration retry)
+            throws IOException, InterruptedException {
+        return observe(spec(), deadline, retry, Observer.Purpose.STATUS);
+    }
+
+    private static Duration brief(Duration deadline) {
+        return deadline.compareTo(Probes.BRIEF) < 0 ? deadline : Probes.BRIEF;
+    }
+
+    private ClusterView observe(
+            ClusterSpec spec, Duration deadline, Duration retry, Observer.Purpose purpose)
             throws IOException, InterruptedException {
         if (external.isPresent()) {
-            return observe(external.get(), deadline);
+            return observe(external.get(), deadline, retry);
         }
-        var view = context.observe(spec, deadline, purpose);
+        var view = context.observe(spec, deadline, retry, purpose);
         return state.writable() && ManagedTarget.catchUp(context, spec, view)
-                ? context.observe(spec, deadline, purpose)
+                ? context.observe(spec, deadline, retry, purpose)
                 : view;
     }
 
-    private ClusterView observe(ExternalSpec spec, Duration deadline)
+    private ClusterView observe(ExternalSpec spec, Duration deadline, Duration retry)
             throws IOException, InterruptedException {
         var observer =
                 new ExternalObserver(
-                        new Probes(etcd, true), spec.endpoints(), clock, context.fanOut());
+                        new Probes(etcd, retry), spec.endpoints(), clock, context.fanOut());
         var known = knownMembers();
         var view = observer.observe(known, deadline);
         var updated = observer.update(known, view);
@@ -388,7 +399,7 @@ public final class Cluster implements AutoCloseable {
         }
         requireManaged();
         var seen = state.appliedIndexes();
-        var observer = context.observer(intent, wanted, true);
+        var observer = context.observer(intent, wanted, Probes.BRIEF);
         var view =
                 ClusterContext.withVersion(
                         intent, observer, observer.observe(wanted, owner(), ProbeTimeout.NORMAL));

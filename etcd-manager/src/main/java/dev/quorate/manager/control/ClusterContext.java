@@ -88,8 +88,8 @@ public record ClusterContext(
         return new ExpectedOwner(subject.managerUid(), record.uid(), record.incarnation());
     }
 
-    /// @param retry false for a loop; see [Probes]
-    Observer observer(ClusterSpec spec, boolean retry) {
+    /// @param retry see [Probes]
+    Observer observer(ClusterSpec spec, Duration retry) {
         return new Observer(
                 new Probes(etcd, retry),
                 hosts,
@@ -100,20 +100,21 @@ public record ClusterContext(
     }
 
     /// Returns an observer that reports drift from the settings that the intent asks for.
-    Observer observer(Intent intent, ClusterSpec spec, boolean retry) {
+    Observer observer(Intent intent, ClusterSpec spec, Duration retry) {
         return observer(
                 intent instanceof Intent.Rollout rollout ? rollout.to().applyTo(spec) : spec,
                 retry);
     }
 
     /// Observes all hosts and members, and marks rolled-back data as corrupt.
-    ClusterView observe(ClusterSpec spec, Duration deadline, Observer.Purpose purpose)
+    ClusterView observe(
+            ClusterSpec spec, Duration deadline, Duration retry, Observer.Purpose purpose)
             throws IOException, InterruptedException {
         // Read the indexes first. Progress recorded during the observation would look like a
         // rollback.
         var seen = state.appliedIndexes();
         return RollbackDetector.markRolledBack(
-                observer(spec, true).observe(spec, owner(), deadline, purpose),
+                observer(spec, retry).observe(spec, owner(), deadline, purpose),
                 seen,
                 ConditionTracker.conditions(state));
     }
@@ -200,7 +201,7 @@ public record ClusterContext(
         var indexes = new TreeMap<>(state.appliedIndexes());
         var historyBuilder = historyBuilder(indexes);
         var owner = owner();
-        var observer = observer(request.intent(), spec, false);
+        var observer = observer(request.intent(), spec, Duration.ZERO);
         var probeTimeout = new ProbeTimeout(request.intent());
         var steady = clock.steady();
         var begun = steady.instant();
@@ -250,7 +251,7 @@ public record ClusterContext(
     public OperationReport defragment(Request request, HeldLock lock, OperationListener listener)
             throws IOException, InterruptedException {
         var spec = spec();
-        var observer = observer(spec, false);
+        var observer = observer(spec, Duration.ZERO);
         return defragment(
                 request,
                 lock,

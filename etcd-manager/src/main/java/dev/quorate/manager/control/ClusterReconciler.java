@@ -11,6 +11,7 @@ import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.Planner;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
@@ -57,6 +58,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     private final FailureBackoff backoff;
     private final InterruptedOperations interrupted;
     private PollInterval pollInterval = PollInterval.FIRST;
+    private List<String> late = List.of();
     private String journalStamp = "";
     private List<Operation> operations = List.of();
     private JournalSummary journal = JournalSummary.of(List.of());
@@ -260,6 +262,14 @@ public final class ClusterReconciler implements ClusterMonitor {
         tracker.load();
         var begun = nanos.getAsLong();
         var view = observer(spec).observe(spec, cluster.owner(), pollInterval.deadline(), purpose);
+        // This machine may be the slow one, so a member is not reported before it has had more
+        // time.
+        if (purpose == Observer.Purpose.MONITOR && !late.containsAll(late(view))) {
+            tracker.observe(view);
+            begun = nanos.getAsLong();
+            view = observer(spec).observe(spec, cluster.owner(), Probes.CONFIRM, purpose);
+        }
+        late = late(view);
         var took = Duration.ofNanos(nanos.getAsLong() - begun);
         pollInterval = pollInterval.after(view, took);
         watch.listener().observed(spec, view, took);
@@ -276,10 +286,20 @@ public final class ClusterReconciler implements ClusterMonitor {
         return view;
     }
 
+    /// Returns the hosts whose members missed the deadline, unless a member that has exited
+    /// explains that.
+    private static List<String> late(ClusterView view) {
+        var exited = view.hosts().stream().anyMatch(at -> at.owned() && !at.running());
+        return view.hosts().stream()
+                .filter(at -> at.probe().late() && !(exited && at.answered().isPresent()))
+                .map(HostView::name)
+                .toList();
+    }
+
     private Observer observer(ClusterSpec spec) {
         var known = cachedObserver;
         if (known == null || !known.spec().equals(spec)) {
-            known = new CachedObserver(spec, cluster.observer(spec, false));
+            known = new CachedObserver(spec, cluster.observer(spec, Duration.ZERO));
             cachedObserver = known;
         }
         return known.observer();

@@ -10,6 +10,7 @@ import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
@@ -100,7 +101,10 @@ public final class ManagedTarget implements DataTarget {
                                 report(
                                         context,
                                         context.observe(
-                                                spec, ProbeTimeout.NORMAL, Observer.Purpose.CHANGE),
+                                                spec,
+                                                ProbeTimeout.NORMAL,
+                                                Probes.BRIEF,
+                                                Observer.Purpose.CHANGE),
                                         Map.of()),
                         Set.of());
     }
@@ -110,12 +114,13 @@ public final class ManagedTarget implements DataTarget {
     }
 
     private ClusterView observe() throws IOException, InterruptedException {
-        return context.observe(spec, PROBE_TIMEOUT, Observer.Purpose.CHANGE);
+        return context.observe(spec, PROBE_TIMEOUT, Probes.BRIEF, Observer.Purpose.CHANGE);
     }
 
     @Override
     public TargetReport report() throws IOException, InterruptedException {
-        reported = context.observe(spec, ProbeTimeout.NORMAL, Observer.Purpose.CHANGE);
+        reported =
+                context.observe(spec, ProbeTimeout.NORMAL, Probes.BRIEF, Observer.Purpose.CHANGE);
         return report(context, reported, Map.copyOf(staged));
     }
 

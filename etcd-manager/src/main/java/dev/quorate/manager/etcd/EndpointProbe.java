@@ -14,30 +14,35 @@ import java.util.Optional;
 /// @param alarms the active alarms (`NOSPACE`, `CORRUPT`) that apply to this member; taken from
 ///   `status`, so unknown if that is missing
 /// @param problem the error of the first failed check; empty if all succeeded
+/// @param kind the kind of that error; `OTHER` if there is none
 public record EndpointProbe(
         Optional<Status> status,
         boolean linearizable,
         boolean serializable,
         List<String> alarms,
         String problem,
-        boolean timedOut) {
+        EtcdException.Kind kind) {
     public EndpointProbe {
         alarms = List.copyOf(alarms);
     }
 
-    /// Creates a result in which no check timed out.
+    /// Creates a result in which no check timed out or was refused.
     public EndpointProbe(
             Optional<Status> status,
             boolean linearizable,
             boolean serializable,
             List<String> alarms,
             String problem) {
-        this(status, linearizable, serializable, alarms, problem, false);
+        this(status, linearizable, serializable, alarms, problem, EtcdException.Kind.OTHER);
     }
 
-    /// Returns the result for a member that did not respond at all.
-    public static EndpointProbe unanswered(String problem) {
-        return new EndpointProbe(Optional.empty(), false, false, List.of(), problem);
+    /// Returns the result for a member that returned no status.
+    public static EndpointProbe unanswered(String problem, EtcdException.Kind kind) {
+        return new EndpointProbe(Optional.empty(), false, false, List.of(), problem, kind);
+    }
+
+    public boolean timedOut() {
+        return kind == EtcdException.Kind.DEADLINE;
     }
 
     /// The response to Maintenance.Status, including its header. Sizes are in bytes.

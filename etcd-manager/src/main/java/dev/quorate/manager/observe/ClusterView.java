@@ -9,7 +9,9 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -151,6 +153,21 @@ public record ClusterView(
                         endpoints.stream().map(EndpointView::answered))
                 .flatMap(Optional::stream)
                 .toList();
+    }
+
+    /// Returns the result for each client URL that was probed.
+    public Map<String, ProbeResult> probes() {
+        var probes = new LinkedHashMap<String, ProbeResult>();
+        hosts.forEach(at -> probes.put(at.spec().clientUrl(), at.probe()));
+        endpoints.forEach(at -> probes.put(at.url().toString(), at.probe()));
+        return probes;
+    }
+
+    /// Returns whether only missed deadlines keep this view from showing a quorum.
+    public boolean quorumInDoubt() {
+        return !quorum().held()
+                && answers().stream().allMatch(status -> status.leader().isPresent())
+                && probes().values().stream().anyMatch(ProbeResult::late);
     }
 
     /// Returns why the first silent endpoint did not respond, after a colon, or an empty string.

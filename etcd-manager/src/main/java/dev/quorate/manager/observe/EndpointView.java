@@ -15,7 +15,7 @@ public record EndpointView(URI url, ProbeResult probe) {
     /// Returns why this endpoint did not respond as the expected member.
     public String problem() {
         return switch (probe) {
-            case ProbeResult.NoResponse(var reason) -> reason;
+            case ProbeResult.NoResponse(var reason, var _) -> reason;
             case ProbeResult.ForeignCluster other -> url + ": " + other.describe();
             case Answered status -> "%s is served by member %s".formatted(url, status.member());
         };

@@ -17,6 +17,7 @@ import java.net.URISyntaxException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -32,11 +33,15 @@ import java.util.stream.Stream;
 public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock, FanOut fanOut) {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalObserver.class);
 
+    /// etcd's gRPC proxy forwards the status, but lists only itself, without a header
+    /// (`server/proxy/grpcproxy/cluster.go`, 3.6).
+    public static final String PROXY = " is a gRPC proxy, which hides the cluster's members";
+
     private static final Duration FORMER_PERIOD = Duration.ofDays(1);
 
     /// @param deadline the timeout for each call to a member
     public ClusterView observe(KnownMembers known, Duration deadline) throws InterruptedException {
-        var trusted = preferredFirst(probe(trusted(known), deadline), known);
+        var trusted = preferredFirst(probe(etcd, trusted(known), deadline), known);
         var clusterId =
                 trusted.getFirst().answered().map(Answered::clusterId).orElse(known.clusterId());
         var endpoints = new ArrayList<>(ofCluster(trusted, clusterId));
@@ -50,7 +55,7 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
             if (at.probe() instanceof Answered status
                     && status.linearizable()
                     && !status.leader().equals(leader)
-                    && membership(List.of(at), deadline)
+                    && membership(new ArrayList<>(List.of(at)), deadline)
                             .filter(own -> !own.members().equals(membership.get().members()))
                             .isPresent()) {
                 endpoints.set(
@@ -66,7 +71,11 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                         .filter(member -> respondingAs(member, endpoints).isEmpty())
                         .flatMap(this::advertised)
                         .filter(url -> trusted.stream().noneMatch(at -> at.url().equals(url)));
-        endpoints.addAll(ofCluster(probe(untried, deadline), clusterId));
+        // Silence is no bad news at an address that has never answered, so it is not confirmed.
+        endpoints.addAll(
+                ofCluster(
+                        probe(new Probes(etcd.etcd(), Duration.ZERO), untried, deadline),
+                        clusterId));
         var members =
                 membership.get().members().stream()
                         .map(member -> view(member, endpoints, known))
@@ -126,30 +135,31 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                 member.peerUrls(),
                 seen.answered().isPresent()
                         ? seen.external().map(at -> at.url().toString())
-                        : before.flatMap(KnownMembers.Member::endpoint),
+                        : before.flatMap(KnownMembers.Member::endpoint)
+                                .filter(_ -> seen.state() != State.UNKNOWN),
                 seen.answered()
                         .map(Answered::version)
                         .or(() -> before.flatMap(KnownMembers.Member::version)));
     }
 
-    private List<EndpointView> probe(Stream<URI> urls, Duration deadline)
+    private List<EndpointView> probe(Probes probes, Stream<URI> urls, Duration deadline)
             throws InterruptedException {
         var results =
                 fanOut.map(
                         urls.distinct().toList(),
-                        url -> new EndpointView(url, probe(url, deadline)));
+                        url -> new EndpointView(url, probe(probes, url, deadline)));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
         return results;
     }
 
-    private ProbeResult probe(URI url, Duration deadline) {
+    private static ProbeResult probe(Probes probes, URI url, Duration deadline) {
         try {
-            var probe = etcd.probe(Endpoint.of(url), deadline);
+            var probe = probes.probe(Endpoint.of(url), deadline);
             return probe.status()
                     .<ProbeResult>map(status -> Observer.answered(probe, status))
-                    .orElseGet(() -> new NoResponse(probe.problem()));
+                    .orElseGet(() -> new NoResponse(probe.problem(), probe.kind()));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return new NoResponse("interrupted");
@@ -192,17 +202,25 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                 .toList();
     }
 
-    /// Fetches the member list, preferably from a member that serves linearizable reads.
+    /// Fetches the member list, preferably from a member that serves linearizable reads. An
+    /// endpoint that turns out to be a proxy is replaced in the list.
     private Optional<Membership> membership(List<EndpointView> endpoints, Duration deadline)
             throws InterruptedException {
         for (var confirmed : List.of(true, false)) {
-            for (var at : endpoints) {
+            for (var at : List.copyOf(endpoints)) {
                 if (at.probe() instanceof Answered status && status.linearizable() == confirmed) {
                     try {
-                        return Optional.of(
-                                Observer.membership(
-                                        etcd.members(Endpoint.of(at.url()), confirmed, deadline),
-                                        ""));
+                        var list = etcd.members(Endpoint.of(at.url()), confirmed, deadline);
+                        if (list.clusterId() != 0) {
+                            return Optional.of(Observer.membership(list, ""));
+                        }
+                        Collections.replaceAll(
+                                endpoints,
+                                at,
+                                new EndpointView(
+                                        at.url(),
+                                        new NoResponse(
+                                                at.url() + PROXY, EtcdException.Kind.UNSUPPORTED)));
                     } catch (EtcdException silent) {
                         LOG.debug("cannot get the member list from {}", at.url(), silent);
                     }
@@ -244,11 +262,16 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                 .filter(at ->
                         at.probe() instanceof Answered status
                                 && status.member().equals(member.id()))
-                .findFirst();
+                // The member's own address comes first, because another may belong to a load
+                // balancer.
+                .min(
+                        Comparator.comparing(
+                                at -> !member.clientUrls().contains(at.url().toString())));
     }
 
-    /// A silent member counts as failed only if it has responded before. Otherwise its address may
-    /// just be unreachable from this machine.
+    /// A silent member counts as failed only if it has responded at its own address before.
+    /// Otherwise that address may just be unreachable from this machine. An address at which
+    /// another member responds now is shared, as with a load balancer.
     private MemberView view(Member member, List<EndpointView> endpoints, KnownMembers known) {
         var responding = respondingAs(member, endpoints);
         if (responding.isPresent()) {
@@ -256,7 +279,13 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
             return new MemberView(member, Optional.empty(), state, responding);
         }
         var earlier =
-                known.member(member.id()).flatMap(KnownMembers.Member::endpoint).map(URI::create);
+                known.member(member.id())
+                        .flatMap(KnownMembers.Member::endpoint)
+                        .map(URI::create)
+                        .filter(url ->
+                                endpoints.stream()
+                                        .noneMatch(at ->
+                                                at.url().equals(url) && at.answered().isPresent()));
         var tried =
                 Stream.concat(earlier.stream(), advertised(member))
                         .flatMap(url -> endpoints.stream().filter(at -> at.url().equals(url)))

@@ -102,7 +102,18 @@ public record HostView(
     /// @param corrupt whether the data is corrupt, so that a restart cannot help
     /// @param beforeData whether the process exited before it could write any data
     /// @param text the cause and the evidence, on one line
-    public record ExitCause(boolean corrupt, boolean beforeData, String text) {}
+    /// @param sshRemedy present if the host answered, but the SSH login failed
+    public record ExitCause(
+            boolean corrupt, boolean beforeData, String text, Optional<String> sshRemedy) {
+        public ExitCause(boolean corrupt, boolean beforeData, String text) {
+            this(corrupt, beforeData, text, Optional.empty());
+        }
+    }
+
+    /// Returns the steps that fix the SSH login, if the host answered but the login failed.
+    public Optional<String> sshRemedy() {
+        return exitCause.flatMap(ExitCause::sshRemedy);
+    }
 
     public HostView withExitCause(ExitCause cause) {
         return new HostView(
@@ -249,7 +260,7 @@ public record HostView(
 
     /// Returns why the client endpoint did not respond, if it did not.
     public Optional<String> probeError() {
-        return probe instanceof ProbeResult.NoResponse(var reason)
+        return probe instanceof ProbeResult.NoResponse(var reason, var _)
                 ? Optional.of(reason)
                 : Optional.empty();
     }

@@ -12,6 +12,7 @@ import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.HostView.Diagnostics;
@@ -113,7 +114,7 @@ public final class Observer {
 
     public Observer(
             Etcd etcd, Host hosts, InstantSource clock, FanOut fanOut, ExpectedFlags expected) {
-        this(new Probes(etcd, false), hosts, clock, fanOut, expected, Optional::empty);
+        this(new Probes(etcd, Duration.ZERO), hosts, clock, fanOut, expected, Optional::empty);
     }
 
     /// @param recordedClusterId provides etcd's cluster ID if no identity record can be read
@@ -315,7 +316,7 @@ public final class Observer {
                                 hosts.inspect(
                                         host,
                                         purpose == Purpose.STATUS
-                                                ? deadline.plus(Probes.retryDeadline(deadline))
+                                                ? deadline.plus(etcd.retry())
                                                 : INSPECTION_MAX);
                         if (facts.isPresent()) {
                             inspections.put(
@@ -365,13 +366,19 @@ public final class Observer {
             return new Inspection(
                     uninspected(host, Data.NONE, Optional.of(why), probeUninspected(host, probe)));
         } catch (IOException unreadable) {
-            var why = describe(host, unreadable);
+            var remedy =
+                    unreadable instanceof SshException ssh
+                            ? ssh.refusalRemedy()
+                            : Optional.<String>empty();
             return new Inspection(
                     uninspected(
-                            host,
-                            Data.UNREADABLE,
-                            Optional.of(why),
-                            probeUninspected(host, probe)));
+                                    host,
+                                    Data.UNREADABLE,
+                                    Optional.empty(),
+                                    probeUninspected(host, probe))
+                            .withExitCause(
+                                    new ExitCause(
+                                            false, false, describe(host, unreadable), remedy)));
         }
     }
 
@@ -424,7 +431,7 @@ public final class Observer {
             throws InterruptedException {
         var probe = etcd.probe(endpoint(host), deadline);
         if (probe.status().isEmpty()) {
-            return new NoResponse(probe.problem());
+            return new NoResponse(probe.problem(), probe.kind());
         }
         var status = probe.status().get();
         if (expected.isPresent() && expected.get() != status.clusterId()) {

@@ -1,5 +1,6 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
@@ -8,7 +9,32 @@ import java.util.Optional;
 /// The result of probing a host's client endpoint.
 public sealed interface ProbeResult {
     /// The endpoint returned no status within the deadline.
-    record NoResponse(String reason) implements ProbeResult {}
+    record NoResponse(String reason, EtcdException.Kind kind) implements ProbeResult {
+        public NoResponse(String reason) {
+            this(reason, EtcdException.Kind.UNREACHABLE);
+        }
+    }
+
+    /// Returns the result if a server answered and one side refused the other. etcd may then be
+    /// healthy.
+    default Optional<NoResponse> refusal() {
+        return this instanceof NoResponse failed
+                        && (failed.kind() == EtcdException.Kind.UNTRUSTED
+                                || failed.kind() == EtcdException.Kind.DENIED
+                                || failed.kind() == EtcdException.Kind.UNSUPPORTED)
+                ? Optional.of(failed)
+                : Optional.empty();
+    }
+
+    /// Returns whether a longer deadline could have shown a healthy voter.
+    default boolean late() {
+        return switch (this) {
+            case NoResponse failed -> failed.kind() == EtcdException.Kind.DEADLINE;
+            case Answered status ->
+                    !status.linearizable() && !status.learner() && status.leader().isPresent();
+            case ForeignCluster _ -> false;
+        };
+    }
 
     /// The result for a response that is discarded, because it may be from another cluster.
     static ProbeResult unidentified() {

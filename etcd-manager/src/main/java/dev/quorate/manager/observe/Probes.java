@@ -8,25 +8,29 @@ import dev.quorate.manager.etcd.MemberList;
 
 import java.time.Duration;
 
-/// Makes the calls of an observation, and retries a call that timed out once. On a busy machine,
-/// the first attempt can spend its whole deadline on the connection, or waiting for a processor.
+/// Makes the calls of an observation, and retries a failed call once. On a busy machine, the first
+/// attempt can spend its whole deadline on the connection, or waiting for a processor. A load
+/// balancer may also have chosen a member that is down.
 ///
-/// @param retry false for a control loop, whose next observation is the retry
-public record Probes(Etcd etcd, boolean retry) {
-    private static final Duration RETRY_MAX = Duration.ofSeconds(2);
+/// @param retry the deadline of the second attempt; zero for a control loop, whose next observation
+///   is the retry
+public record Probes(Etcd etcd, Duration retry) {
+    /// The second deadline when the observation only serves another command, which a hung member
+    /// delays.
+    public static final Duration BRIEF = Duration.ofSeconds(2);
 
-    /// Returns the deadline of the second attempt. It is limited, because a hung member costs both.
-    public static Duration retryDeadline(Duration first) {
-        return first.compareTo(RETRY_MAX) < 0 ? first : RETRY_MAX;
-    }
+    /// The time that a member gets before it is reported as not responding.
+    public static final Duration CONFIRM = Duration.ofSeconds(5);
 
     EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
         var first = etcd.probe(endpoint, deadline);
-        if (!retry || !first.timedOut()) {
+        if (retry.isZero()
+                || (first.linearizable() && first.status().isPresent())
+                || first.status().filter(EndpointProbe.Status::learner).isPresent()) {
             return first;
         }
-        var second = etcd.probe(endpoint, retryDeadline(deadline));
-        return second.timedOut() && second.status().isEmpty() ? first : second;
+        var second = etcd.probe(endpoint, retry);
+        return second.status().isEmpty() && first.status().isPresent() ? first : second;
     }
 
     MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
@@ -34,10 +38,10 @@ public record Probes(Etcd etcd, boolean retry) {
         try {
             return etcd.members(endpoint, barrier, deadline);
         } catch (EtcdException failed) {
-            if (!retry || failed.kind() != EtcdException.Kind.DEADLINE) {
+            if (retry.isZero() || failed.kind() != EtcdException.Kind.DEADLINE) {
                 throw failed;
             }
-            return etcd.members(endpoint, barrier, retryDeadline(deadline));
+            return etcd.members(endpoint, barrier, retry);
         }
     }
 }

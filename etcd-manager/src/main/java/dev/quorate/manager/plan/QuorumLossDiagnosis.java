@@ -68,18 +68,27 @@ record QuorumLossDiagnosis(PlanContext context) {
                                 host.answered().filter(status -> status.linearizable()).isEmpty())
                         .map(QuorumLossDiagnosis::named)
                         .toList();
+        // A host that answers is not lost.
+        var logins =
+                context.view().hosts().stream()
+                        .flatMap(host -> host.sshRemedy().stream())
+                        .distinct()
+                        .collect(Collectors.joining("\n"));
         return new Refuse(
                 ErrorCode.QUORUM_UNCONFIRMED,
                 "cannot confirm quorum: members on %s may be running but do not serve linearizable reads; no action is taken, because the cause may be a network partition or a frozen process"
                         .formatted(String.join(", ", silent)),
-                (context.view().hosts().stream()
-                                        .allMatch(host -> host.reachable() || host.spec().local())
-                                ? "quorate cluster status -c %1$s\n"
-                                        + "quorate member logs MEMBER -c %1$s"
-                                : "quorate host check -c %1$s\n"
-                                        + recoverQuorum()
-                                        + "  # if the hosts are lost")
-                        .formatted(name));
+                !logins.isEmpty()
+                        ? logins
+                        : (context.view().hosts().stream()
+                                                .allMatch(host ->
+                                                        host.reachable() || host.spec().local())
+                                        ? "quorate cluster status -c %1$s\n"
+                                                + "quorate member logs MEMBER -c %1$s"
+                                        : "quorate host check -c %1$s\n"
+                                                + recoverQuorum()
+                                                + "  # if the hosts are lost")
+                                .formatted(name));
     }
 
     private static String named(HostView host) {

@@ -218,7 +218,7 @@ class ObserverTest {
                                     }
                                 });
         return new Observer(
-                        new Probes(late, retry),
+                        new Probes(late, retry ? DEADLINE : Duration.ZERO),
                         hosts,
                         InstantSource.system(),
                         FanOut.threads(3),

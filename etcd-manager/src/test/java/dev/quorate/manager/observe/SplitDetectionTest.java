@@ -83,7 +83,7 @@ class SplitDetectionTest {
     private Membership membership(Etcd etcd) throws InterruptedException {
         var hosts = new LocalHost(directory.resolve("home"), InstantSource.system());
         return new Observer(
-                        new Probes(etcd, false),
+                        new Probes(etcd, Duration.ZERO),
                         hosts,
                         InstantSource.system(),
                         FanOut.threads(3),

@@ -34,6 +34,10 @@ final class ChannelPool implements AutoCloseable {
         this.credentials = credentials;
     }
 
+    ClientCredentials credentials() {
+        return credentials;
+    }
+
     /// Returns the connection to an endpoint, opening it on first use. A lost connection is
     /// replaced, because gRPC would keep returning the old error while it reconnects, and the
     /// certificate may have been renewed.

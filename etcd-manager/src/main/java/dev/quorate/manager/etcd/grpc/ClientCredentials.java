@@ -1,7 +1,10 @@
 package dev.quorate.manager.etcd.grpc;
 
 import dev.quorate.OperatorException;
+import dev.quorate.certs.HandshakeProbe;
+import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.Tls;
+import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
@@ -12,6 +15,9 @@ import io.netty.handler.ssl.SslContextBuilder;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /// The files for connecting to members. They are read again for each new connection or login, so a
@@ -35,6 +41,37 @@ public record ClientCredentials(
         var client = new ClientCertificate(certFile, keyFile);
         return new ClientCredentials(
                 true, Optional.of(caFile), Optional.of(client), Optional.empty());
+    }
+
+    /// Returns a probe that performs handshakes with these credentials.
+    public HandshakeProbe handshakes() throws IOException {
+        var trusted =
+                caFile.isPresent()
+                        ? Tls.certificates(caFile.get())
+                        : tls ? Tls.machineCas() : List.<X509Certificate>of();
+        return client.isPresent()
+                ? HandshakeProbe.as(client.get().certFile(), client.get().keyFile(), trusted)
+                : HandshakeProbe.anonymous(trusted);
+    }
+
+    /// @throws EtcdException of kind `UNTRUSTED` if TLS is why the endpoint closes connections
+    void requireHandshake(Endpoint endpoint, Duration deadline)
+            throws EtcdException, InterruptedException {
+        String refusal;
+        try {
+            var result = handshakes().probe(endpoint.address(), endpoint.port(), deadline);
+            if (!tls && result.served().isPresent()) {
+                refusal = "the server expects TLS, but the endpoint uses http://";
+            } else if (result instanceof HandshakeResult.Rejected(var _, var reason)) {
+                refusal = "the server rejected the client certificate: " + reason;
+            } else {
+                return;
+            }
+        } catch (IOException | OperatorException e) {
+            refusal = GrpcFailures.reason(e);
+        }
+        throw new EtcdException(
+                EtcdException.Kind.UNTRUSTED, "%s: TLS failed: %s".formatted(endpoint, refusal));
     }
 
     /// @throws EtcdException of kind `UNTRUSTED` if a file cannot be used

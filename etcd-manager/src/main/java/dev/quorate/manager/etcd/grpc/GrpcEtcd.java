@@ -48,9 +48,16 @@ public final class GrpcEtcd implements Etcd {
     @Override
     public EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
         try {
-            return new ProbeCalls(endpoint, deadline).run(channels.to(endpoint));
+            var probe = new ProbeCalls(endpoint, deadline).run(channels.to(endpoint));
+            // gRPC reports most TLS refusals only as a closed connection.
+            if (probe.kind() == EtcdException.Kind.UNREACHABLE
+                    && probe.status().isEmpty()
+                    && !probe.problem().matches(".*(refused|No route|unreachable).*")) {
+                channels.credentials().requireHandshake(endpoint, deadline);
+            }
+            return probe;
         } catch (EtcdException e) {
-            return EndpointProbe.unanswered(GrpcFailures.reason(e));
+            return EndpointProbe.unanswered(GrpcFailures.reason(e), e.kind());
         }
     }
 

@@ -30,7 +30,8 @@ final class ProbeCalls {
 
     /// @param status present only for the status request
     /// @param problem empty if the call succeeded
-    private record Part(Optional<EndpointProbe.Status> status, String problem, boolean timedOut) {
+    private record Part(
+            Optional<EndpointProbe.Status> status, String problem, EtcdException.Kind kind) {
         boolean succeeded() {
             return problem.isEmpty();
         }
@@ -46,17 +47,18 @@ final class ProbeCalls {
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var parts = threads.invokeAll(calls).stream().map(Future::resultNow).toList();
             var status = parts.get(0).status();
+            var failed =
+                    parts.stream()
+                            .filter(part -> !part.succeeded())
+                            .findFirst()
+                            .orElse(parts.getFirst());
             return new EndpointProbe(
                     status,
                     parts.get(1).succeeded(),
                     parts.get(2).succeeded(),
                     status.map(ResponseMapper::alarms).orElse(List.of()),
-                    parts.stream()
-                            .map(Part::problem)
-                            .filter(text -> !text.isEmpty())
-                            .findFirst()
-                            .orElse(""),
-                    parts.stream().anyMatch(Part::timedOut));
+                    failed.problem(),
+                    failed.kind());
         }
     }
 
@@ -67,7 +69,8 @@ final class ProbeCalls {
                             MaintenanceGrpc.getStatusMethod(),
                             StatusRequest.getDefaultInstance(),
                             options);
-            return new Part(Optional.of(ResponseMapper.status(answer)), "", false);
+            return new Part(
+                    Optional.of(ResponseMapper.status(answer)), "", EtcdException.Kind.OTHER);
         } catch (StatusException e) {
             return failed("status", e);
         }
@@ -85,14 +88,11 @@ final class ProbeCalls {
                 return failed(serializable ? "serializable read" : "linearizable read", e);
             }
         }
-        return new Part(Optional.empty(), "", false);
+        return new Part(Optional.empty(), "", EtcdException.Kind.OTHER);
     }
 
     private Part failed(String call, StatusException failure) {
         var problem = GrpcFailures.of(endpoint, call, deadline, failure);
-        return new Part(
-                Optional.empty(),
-                GrpcFailures.reason(problem),
-                problem.kind() == EtcdException.Kind.DEADLINE);
+        return new Part(Optional.empty(), GrpcFailures.reason(problem), problem.kind());
     }
 }

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 
 import java.io.IOException;
+import java.util.Optional;
 
 /// An SSH failure that does not show that the machine is down, and so never leads to its
 /// replacement.
@@ -24,6 +25,12 @@ public final class SshException extends IOException {
     boolean isRejection() {
         return error.code() == ErrorCode.SSH_LOGIN_FAILED
                 || error.code() == ErrorCode.SSH_SUDO_FAILED;
+    }
+
+    /// Returns the steps that fix the login, or empty if the host only did not answer in time.
+    public Optional<String> refusalRemedy() {
+        return Optional.of(error.remedy().replace("\nthen run the same command again", ""))
+                .filter(_ -> !isTimeout());
     }
 
     /// Returns the error that a command shows.

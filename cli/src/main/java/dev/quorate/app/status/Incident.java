@@ -1,0 +1,217 @@
+package dev.quorate.app.status;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.Text;
+import dev.quorate.app.status.Condition.Type;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// A cause together with the conditions that follow from it. The status, the dashboard and
+/// notifications report each incident once.
+///
+/// @param conditions most severe first
+/// @param summary the cause, followed by its consequences
+/// @param impact what still works, if the incident concerns the members
+/// @param coverage what the backups cover, if the incident concerns the members or the backups
+/// @param next the commands to run, one per line
+public record Incident(
+        @JsonIgnore List<Condition> conditions,
+        String summary,
+        Optional<String> impact,
+        Optional<String> coverage,
+        Optional<String> next) {
+    /// Quorate cannot read the cluster while one of these applies.
+    private static final Set<Type> OUTAGE =
+            EnumSet.of(
+                    Type.CERTIFICATE_INVALID,
+                    Type.ACCESS_REFUSED,
+                    Type.UNREACHABLE,
+                    Type.QUORUM_LOST);
+
+    private static final Set<Type> MEMBERS =
+            EnumSet.of(Type.MEMBER_UNHEALTHY, Type.MEMBERS_MISSING, Type.NO_FAILURE_TOLERANCE);
+
+    /// What can stop backups. A cause precedes its consequences.
+    private static final List<Type> BACKUP_CAUSES =
+            List.of(
+                    Type.STORE_UNREACHABLE,
+                    Type.DAEMON_NOT_RUNNING,
+                    Type.ARCHIVE_FAILING,
+                    Type.JOB_FAILING,
+                    Type.RPO_MISSED);
+
+    /// What is known beyond the conditions.
+    public record Context(ClusterView view, RecoveryStatus recovery) {}
+
+    /// Groups conditions by their cause, most severe first.
+    public static List<Incident> of(List<Condition> conditions, Optional<Context> context) {
+        var groups = new LinkedHashMap<Type, List<Condition>>();
+        conditions.stream()
+                .sorted(Comparator.comparing(Condition::type))
+                .forEach(each ->
+                        groups.computeIfAbsent(cause(each, conditions), _ -> new ArrayList<>())
+                                .add(each));
+        return groups.entrySet().stream()
+                .map(group -> of(group.getKey(), group.getValue(), context))
+                .toList();
+    }
+
+    /// Returns `MEMBER_UNHEALTHY` for everything that follows from the state of the members.
+    private static Type cause(Condition condition, List<Condition> all) {
+        var type = condition.type();
+        var types = all.stream().map(Condition::type).toList();
+        var backups = condition.concernsBackups() && BACKUP_CAUSES.indexOf(type) > 1;
+        if (OUTAGE.contains(type)
+                || MEMBERS.contains(type)
+                || (type == Type.SSH_UNREACHABLE && types.contains(Type.UNREACHABLE))
+                || (backups && types.stream().anyMatch(OUTAGE::contains))) {
+            return Type.MEMBER_UNHEALTHY;
+        }
+        if (!backups) {
+            return type;
+        }
+        // Only the RPO is known to follow from a failing job or archive, or from a stopped daemon.
+        return BACKUP_CAUSES.stream()
+                .filter(types::contains)
+                .filter(cause -> cause == Type.STORE_UNREACHABLE || type == Type.RPO_MISSED)
+                .filter(cause ->
+                        cause != Type.JOB_FAILING
+                                || all.stream()
+                                        .anyMatch(each ->
+                                                each.type() == cause && each.concernsBackups()))
+                .findFirst()
+                .orElse(type);
+    }
+
+    private static Incident of(Type cause, List<Condition> group, Optional<Context> context) {
+        var members = cause == Type.MEMBER_UNHEALTHY;
+        var byCause =
+                group.stream()
+                        .collect(
+                                Collectors.partitioningBy(each ->
+                                        members
+                                                ? !BACKUP_CAUSES.contains(each.type())
+                                                : each.type() == cause));
+        var causes = byCause.getOrDefault(true, List.of());
+        var consequences =
+                byCause.getOrDefault(false, List.of()).stream()
+                        .map(each ->
+                                each.type() == Type.JOB_FAILING
+                                        ? headline(each) + " fails"
+                                        : headline(each));
+        // If no member can be used, their own conditions would only repeat why.
+        var general =
+                causes.stream()
+                        .anyMatch(each ->
+                                each.type() == Type.ACCESS_REFUSED
+                                        || each.type() == Type.CERTIFICATE_INVALID);
+        var summary =
+                Stream.concat(
+                                general ? Stream.of(causes.getFirst().message()) : merged(causes),
+                                consequences)
+                        .collect(Collectors.joining("; "));
+        // The consequences end with their cause, so only its remedies are listed.
+        var next =
+                causes.stream()
+                        .flatMap(each -> each.remedy().stream())
+                        .flatMap(String::lines)
+                        .distinct()
+                        .reduce((one, other) -> one + "\n" + other);
+        return new Incident(
+                List.copyOf(group),
+                summary,
+                context.filter(_ -> members).map(known -> impact(group, known.view())),
+                context.filter(_ -> members || group.stream().anyMatch(Condition::concernsBackups))
+                        .map(known -> known.recovery().restorable()),
+                next);
+    }
+
+    private static String headline(Condition condition) {
+        return condition.message().split(": ", 2)[0];
+    }
+
+    /// Returns the messages, with one for all members or hosts that have the same problem.
+    private static Stream<String> merged(List<Condition> conditions) {
+        var same =
+                conditions.stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        each ->
+                                                (each.type() == Type.SSH_UNREACHABLE
+                                                                ? headline(each)
+                                                                : each.message())
+                                                        .replace(each.subject(), ""),
+                                        LinkedHashMap::new,
+                                        Collectors.toList()));
+        return same.values().stream()
+                .map(alike -> {
+                    var first = alike.getFirst();
+                    var subjects = alike.stream().map(Condition::subject).toList();
+                    if (alike.size() == 1) {
+                        return first.message();
+                    }
+                    return first.type() != Type.MEMBER_UNHEALTHY
+                            ? "%s (likewise %s)"
+                                    .formatted(
+                                            first.message(),
+                                            names(subjects.subList(1, subjects.size())))
+                            : names(subjects)
+                                    + first.message()
+                                            .substring(first.subject().length())
+                                            .replaceFirst("^ is ", " are ")
+                                            .replaceFirst("^ has ", " have ")
+                                            .replaceFirst("^ was ", " were ")
+                                            .replace(" its ", " their ");
+                });
+    }
+
+    /// Joins names as in `a, b and c`.
+    static String names(List<String> names) {
+        return names.size() == 1
+                ? names.getFirst()
+                : String.join(", ", names.subList(0, names.size() - 1)) + " and " + names.getLast();
+    }
+
+    private static String impact(List<Condition> group, ClusterView view) {
+        if (group.stream().anyMatch(each -> each.type() == Type.QUORUM_LOST)) {
+            var reading =
+                    view.answers().stream()
+                            .filter(Answered::serializable)
+                            .map(Answered::member)
+                            .distinct()
+                            .count();
+            return "writes and linearizable reads fail"
+                    + (reading == 0
+                            ? ""
+                            : "; %s serializable reads, which may be stale"
+                                    .formatted(
+                                            Text.count(
+                                                    reading,
+                                                    "member still serves",
+                                                    "members still serve")));
+        }
+        if (view.answers().stream().noneMatch(Answered::linearizable)) {
+            return "unknown: clients may still be served, but Quorate cannot monitor or back up the"
+                    + " cluster";
+        }
+        return view.alarms().isEmpty()
+                ? "reads and writes still work"
+                : "the cluster has quorum, but an alarm is active";
+    }
+
+    /// Returns the most severe condition, which names the incident.
+    public Condition first() {
+        return conditions.getFirst();
+    }
+}

@@ -1,0 +1,71 @@
+package dev.quorate.app.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.status.Condition.Type;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Optional;
+
+/// Tests how conditions are grouped by their cause.
+class IncidentTest {
+    private static final Condition RPO =
+            Condition.of(Type.RPO_MISSED, "RPO is 2m").withRemedy("archive status");
+    private static final Condition ARCHIVE =
+            Condition.of(Type.ARCHIVE_FAILING, "archiving is failing: timeout");
+    private static final Condition STORE =
+            Condition.of(Type.STORE_UNREACHABLE, "no store: 503").withRemedy("list");
+
+    private static List<Incident> group(Condition... conditions) {
+        return Incident.of(List.of(conditions), Optional.empty());
+    }
+
+    private static Condition down(String member) {
+        return Condition.of(Type.MEMBER_UNHEALTHY, member, member + " has lost its data")
+                .withRemedy("check");
+    }
+
+    @Test
+    void lostQuorumExplainsTheMembersAndTheBackupsButNotTheStore() {
+        var incidents =
+                group(
+                        Condition.of(Type.QUORUM_LOST, "quorum is lost").withRemedy("check"),
+                        down("a"),
+                        down("b"),
+                        RPO,
+                        ARCHIVE,
+                        STORE);
+
+        assertThat(incidents)
+                .extracting(Incident::summary)
+                .containsExactly(
+                        "quorum is lost; a and b have lost their data; RPO is 2m; archiving is"
+                                + " failing",
+                        "no store: 503");
+        assertThat(incidents.getFirst().next()).contains("check");
+    }
+
+    @Test
+    void storeOutageHasTheSeverityOfItsWorstConsequenceAndAFailedMemberStaysSeparate() {
+        var incidents = group(down("a"), RPO, ARCHIVE, STORE);
+
+        assertThat(incidents)
+                .extracting(Incident::summary)
+                .containsExactly(
+                        "no store: 503; RPO is 2m; archiving is failing", "a has lost its data");
+        assertThat(incidents.getFirst().first()).isEqualTo(RPO);
+        assertThat(incidents.getFirst().next()).contains("list");
+    }
+
+    @Test
+    void failedDefragmentationDoesNotExplainAMissedRpo() {
+        assertThat(
+                        group(
+                                RPO,
+                                Condition.of(
+                                        Type.JOB_FAILING, "defrag", "scheduled defrag: timeout")))
+                .hasSize(2);
+    }
+}
