@@ -676,7 +676,9 @@ class KubeRestoreIT {
         delete("namespace", "tenant");
 
         assertThat(run(incident("namespace tenant").path("restore").asString()).expect(0).err())
-                .containsPattern("robot +managed by a controller");
+                .containsPattern("create +tenant +serviceaccounts/robot");
+        delete("-n", "tenant", "serviceaccount/robot");
+        incident("serviceaccounts/robot in namespace tenant");
         assertThat(restore("serviceaccount/robot", "-n", "tenant", "--yes").expect(0).out())
                 .contains("Created 1 object");
     }
@@ -700,6 +702,7 @@ class KubeRestoreIT {
                         + "}\n");
         await("the Pod", () -> get("churn", "pods").path("items").size(), pods -> pods == 1);
         plane.kubectl("delete", "-n", "churn", "pods,leases,secrets", "--all");
+        plane.kubectl("create", "-n", "churn", "secret", "generic", "sh.helm.release.v1.web.v2");
         plane.kubectl("delete", "-n", "bare", "pod/a", "--wait=false");
         // The kubelet does this after it has stopped the containers.
         setStatus("bare", "pod/a", "{\"phase\": \"Failed\"}");
@@ -734,6 +737,151 @@ class KubeRestoreIT {
                                 .split(" "));
 
         assertThat(plane.apply(job.out())).contains("job.batch/a created");
+    }
+
+    @Test
+    @Tag("full")
+    void restoresWhatTheResourcesOfADefinitionOwnInAServedVersion() throws Exception {
+        plane.apply(definition("Store"));
+        plane.kubectl("wait", "crd/stores.example.com", "--for=condition=Established");
+        create(
+                "owners",
+                """
+                {apiVersion: example.com/v1, kind: Store, metadata: {name: a}}
+                {apiVersion: example.com/v1, kind: Store, metadata: {name: b}}
+                {apiVersion: v1, kind: Secret, metadata: {name: login}}
+                {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+                """);
+        own("owners", "secret/login", "store/a");
+        own("owners", "pvc/data", "secret/login");
+        var reference =
+                "{\"metadata\": {\"ownerReferences\": [{\"apiVersion\": \"example.com/v1\","
+                        + " \"kind\": \"Store\", \"name\": \"a\", \"uid\": %s}]}}";
+        plane.kubectl(
+                "patch",
+                "-n",
+                "owners",
+                "store/b",
+                "--type=merge",
+                "-p",
+                reference.formatted(get("owners", "store/a").at("/metadata/uid")));
+        plane.apply(
+                definition("Store")
+                                .replace(
+                                        "served: true, storage: true",
+                                        "served: false, storage: false")
+                        + definition("Store").lines().toList().getLast().replace("v1", "v2"));
+        var before = Long.toString(prod.put("/marker", ""));
+        plane.kubectl("delete", "crd/stores.example.com");
+        // The garbage collector cannot resolve an owner in a version that is not served.
+        delete("-n", "owners", "secret/login", "pvc/data", "--ignore-not-found");
+
+        var restored =
+                restore("crd/stores.example.com", "--to-revision", before, "--yes").expect(0);
+
+        assertThat(restored.err())
+                .containsSubsequence(
+                        "secrets/login",
+                        "persistentvolumeclaims/data",
+                        "stores.example.com/b",
+                        "stores.example.com/a",
+                        "as example.com/v2");
+        assertThat(restored.out()).contains("Created 5 objects");
+        assertThat(
+                        get("owners", "secret/login")
+                                .at("/metadata/ownerReferences/0/apiVersion")
+                                .asString())
+                .isEqualTo("example.com/v2");
+    }
+
+    @Test
+    @Tag("full")
+    void keepsTheAddressesAndPortsThatAreFree() throws Exception {
+        create(
+                "ports",
+                "{apiVersion: v1, kind: Service, metadata: {name: old}, spec: {type: LoadBalancer,"
+                    + " externalTrafficPolicy: Local, healthCheckNodePort: 30013, ipFamilyPolicy:"
+                    + " RequireDualStack, clusterIP: 10.96.0.78, clusterIPs: [10.96.0.78,"
+                    + " 'fd00:96::78'], ports: [{name: a, port: 80, nodePort: 30011}, {name: b,"
+                    + " port: 81, nodePort: 30012}]}}");
+        delete("-n", "ports", "service/old");
+        plane.apply(
+                documents(
+                        "ports",
+                        "{apiVersion: v1, kind: Service, metadata: {name: new}, spec: {type:"
+                                + " NodePort, clusterIP: 10.96.0.78, ports: [{port: 80, nodePort:"
+                                + " 30011}]}}"));
+
+        restore("service/old", "-n", "ports", "--yes").expect(0);
+
+        var spec = get("ports", "service/old").path("spec");
+        assertThat(spec.at("/ports/1/nodePort").asInt()).isEqualTo(30012);
+        assertThat(spec.at("/healthCheckNodePort").asInt()).isEqualTo(30013);
+        assertThat(spec.at("/clusterIPs/1").asString()).isEqualTo("fd00:96::78");
+    }
+
+    @Test
+    @Tag("full")
+    void namesTheWebhookThatRejectsItsOwnServer() throws Exception {
+        create(
+                "policy",
+                """
+                {apiVersion: apps/v1, kind: Deployment, metadata: {name: hook}, spec: {selector: {matchLabels: {app: hook}}, template: {metadata: {labels: {app: hook}}, spec: %s}}}
+                {apiVersion: v1, kind: ConfigMap, metadata: {name: rules}}
+                """
+                        .formatted(POD));
+        plane.apply(
+                "{apiVersion: admissionregistration.k8s.io/v1, kind:"
+                    + " ValidatingWebhookConfiguration, metadata: {name: guard}, webhooks: [{name:"
+                    + " check.example.com, sideEffects: None, admissionReviewVersions: [v1],"
+                    + " clientConfig: {service: {namespace: policy, name: hook}},"
+                    + " namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: policy}},"
+                    + " rules: [{apiGroups: [''], apiVersions: [v1], operations: [CREATE],"
+                    + " resources: [pods, configmaps]}]}]}");
+        delete("namespace", "policy");
+
+        var restored = restore("-n", "policy", "--yes").expect(3);
+
+        var cause = "a webhook of validatingwebhookconfigurations/guard rejects its own server";
+        assertThat(restored.out())
+                .contains(
+                        "configmaps/rules: " + cause,
+                        "deployments/hook: created, but its Pods are not admitted: " + cause);
+        plane.kubectl(
+                restored.err()
+                        .replaceFirst("(?s).*next:  kubectl (.*?)  #.*", "$1")
+                        .replace("'", "")
+                        .split(" "));
+        restore("-n", "policy", "--yes").expect(0);
+    }
+
+    @Test
+    @Tag("full")
+    void restoresOneTenantAndABuiltInKindOfAnOldVersion() throws Exception {
+        plane.kubectl("create", "namespace", "shared");
+        var key = "/tenant-a/roles/shared/reader";
+        prod.put(
+                key,
+                "{\"apiVersion\": \"rbac.authorization.k8s.io/v1beta1\", \"kind\": \"Role\","
+                        + " \"metadata\": {\"name\": \"reader\"}}");
+        plane.etcd().etcdctl("del", key);
+        awaitArchive();
+
+        assertThat(quorate.succeed("kube", "deleted", "-c", "prod").out()).doesNotContain("shared");
+        assertThat(
+                        quorate.succeed(
+                                        "kube",
+                                        "deleted",
+                                        "-c",
+                                        "prod",
+                                        "--etcd-prefix",
+                                        "/tenant-a")
+                                .err())
+                .containsPattern("roles/reader -n shared .* --etcd-prefix /tenant-a");
+        restore("role/reader", "-n", "shared", "--etcd-prefix", "/tenant-a", "--confirm", "test")
+                .expect(0);
+
+        assertThat(get("shared", "role/reader").path("kind").asString()).isEqualTo("Role");
     }
 
     private static String definition(String kind) {

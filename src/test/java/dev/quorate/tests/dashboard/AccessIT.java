@@ -58,7 +58,7 @@ class AccessIT {
     }
 
     @Test
-    void checksTheTlsOptionsAndCopiesThemToTheUnit() throws IOException {
+    void checksTheTlsOptionsAndPlansToSaveThem() throws IOException {
         var pair = certificate("127.0.0.1");
         var certificate = pair.certificateFile().toString();
         var key = pair.keyFile().toString();
@@ -75,8 +75,8 @@ class AccessIT {
                                         certificate,
                                         "--tls-key",
                                         key)
-                                .out())
-                .contains("--tls-cert", certificate, "--tls-key", key);
+                                .err())
+                .contains("+ tls: ", certificate, key);
     }
 
     @Test

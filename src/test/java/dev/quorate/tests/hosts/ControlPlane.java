@@ -161,7 +161,7 @@ public final class ControlPlane implements AutoCloseable {
                         "--service-account-issuer=https://kubernetes.default.svc",
                         "--service-account-key-file=" + signer.certFile(),
                         "--service-account-signing-key-file=" + signer.keyFile(),
-                        "--service-cluster-ip-range=10.96.0.0/16",
+                        "--service-cluster-ip-range=10.96.0.0/16,fd00:96::/112",
                         "--authorization-mode=ABAC,RBAC",
                         "--authorization-policy-file=" + policy,
                         "--encryption-provider-config=" + encryptionConfig()));

@@ -215,6 +215,28 @@ class ServerRepairIT {
     }
 
     @Test
+    @Tag("full")
+    void readsItsOptionsFromTheFileAndEndsItsSshProcessesWhenStopped() throws Exception {
+        fleet.create(quorate, "prod", 1, 1, NO_BACKUPS);
+        Files.writeString(quorate.home().resolve("daemon.yaml"), "listen: off\nlogFormat: json\n");
+        var daemon = quorate.start("daemon", "run");
+        assertThat(daemon.awaitCondition(() -> daemon.errors().contains("1/1 member"))).isTrue();
+        assertThat(daemon.errors()).startsWith("{");
+        var sessions = "pgrep -f '^sshd(-session)?: ops'";
+        var shared = fleet.host(1).succeed(sessions);
+        assertThat(shared).isNotEmpty();
+
+        ProcessHandle.of(daemon.pid()).orElseThrow().destroy();
+        daemon.await().expect(0);
+
+        // An idle connection would end by itself after 30s.
+        org.awaitility.Awaitility.await()
+                .atMost(Duration.ofSeconds(15))
+                .until(() -> fleet.host(1).run(sessions).exitCode() == 1);
+        fleet.host(1).succeed("pgrep -x etcd");
+    }
+
+    @Test
     void leavesRestartsToSystemdAndReportsACrashLoop() throws Exception {
         var cluster = createWithDaemon(3, GRACE);
         var journal = cluster.journalLines();

@@ -9,10 +9,15 @@ import tools.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /// Decodes a stored value: protobuf for built-in kinds or JSON for custom resources, either of
 /// which may be encrypted at rest.
-public record ObjectDecoder(EncryptionConfig encryption) {
+///
+/// @param prefix the `--etcd-prefix` of kube-apiserver, or empty for the usual prefixes
+public record ObjectDecoder(EncryptionConfig encryption, String prefix) {
+    public static final ObjectDecoder DEFAULT = new ObjectDecoder(EncryptionConfig.NONE, "");
+
     /// Keeps every digit of the numbers in a custom resource.
     static final JsonMapper JSON =
             JsonMapper.builder()
@@ -22,6 +27,11 @@ public record ObjectDecoder(EncryptionConfig encryption) {
 
     private static final byte[] PROTOBUF = {'k', '8', 's', 0};
     private static final byte[] CBOR = {(byte) 0xd9, (byte) 0xd9, (byte) 0xf7};
+
+    /// Returns empty unless the etcd key belongs to an object of this API server.
+    public Optional<ObjectKey> key(byte[] key) {
+        return ObjectKey.parse(key, prefix);
+    }
 
     /// @param key the etcd key, which `aesgcm` authenticates with the value
     public StoredObject decode(byte[] key, byte[] value) throws UnreadableValueException {

@@ -3,6 +3,7 @@ package dev.quorate.backup.kubernetes;
 import dev.quorate.Text;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -14,11 +15,14 @@ import java.util.regex.Pattern;
 /// @param resource the plural name in the API, such as `services`
 /// @param namespace empty for a cluster-scoped object
 public record ObjectKey(String group, String resource, String namespace, String name) {
-    /// The group of a custom resource always contains a dot, and a resource never does. OpenShift
-    /// uses the other two prefixes.
+    /// The default prefix of kube-apiserver, and the two that OpenShift uses.
+    private static final List<String> PREFIXES =
+            List.of("/registry/", "/kubernetes.io/", "/openshift.io/");
+
+    /// The group of a custom resource always contains a dot, and a resource never does.
     private static final Pattern KEY =
             Pattern.compile(
-                    "/(?:registry|kubernetes\\.io|openshift\\.io)/(?:([^/.]+\\.[^/]+)/)?"
+                    "(?:([^/.]+\\.[^/]+)/)?"
                             + "(services/specs|services/endpoints|[^/.]+)/(?:([^/]+)/)?([^/]+)");
 
     /// `SpecialDefaultResourcePrefixes` in Kubernetes' `pkg/kubeapiserver`.
@@ -34,9 +38,18 @@ public record ObjectKey(String group, String resource, String namespace, String 
     private static final Set<String> INTERNAL =
             Set.of("masterleases", "peerserverleases", "ranges");
 
-    /// Parses an etcd key. Returns empty if the key does not belong to an object.
+    /// Parses an etcd key that has a usual prefix. Returns empty if the key is not an object's.
     public static Optional<ObjectKey> parse(byte[] key) {
-        var parts = KEY.matcher(new String(key, StandardCharsets.UTF_8));
+        return parse(key, "");
+    }
+
+    /// @param prefix the `--etcd-prefix` of kube-apiserver, or empty for the usual prefixes
+    static Optional<ObjectKey> parse(byte[] key, String prefix) {
+        var text = new String(key, StandardCharsets.UTF_8);
+        var prefixes =
+                prefix.isEmpty() ? PREFIXES : List.of(("/" + prefix + "/").replaceAll("/+", "/"));
+        var start = prefixes.stream().filter(text::startsWith).findFirst();
+        var parts = KEY.matcher(start.map(found -> text.substring(found.length())).orElse(""));
         if (!parts.matches()) {
             return Optional.empty();
         }

@@ -30,7 +30,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 class ObjectDecoderTest {
-    private static final ObjectDecoder PLAIN = new ObjectDecoder(EncryptionConfig.NONE);
+    private static final ObjectDecoder PLAIN = ObjectDecoder.DEFAULT;
     private static final byte[] KEY = bytes("/registry/secrets/shop/db");
 
     @TempDir Path directory;
@@ -187,6 +187,21 @@ class ObjectDecoderTest {
                 .isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "/a, /a/pods/shop/web, pods/web in namespace shop",
+        "a/, /a/namespaces/shop, namespaces/shop",
+        "/t/a.b, /t/a.b/example.com/widgets/gear, widgets.example.com/gear",
+        "/, /namespaces/shop, namespaces/shop",
+        "/a, /ab/pods/shop/web,",
+        "/a, /registry/pods/shop/web,"
+    })
+    void parsesOnlyTheKeysOfItsPrefix(String prefix, String key, String expected) {
+        var decoder = new ObjectDecoder(EncryptionConfig.NONE, prefix);
+
+        assertThat(decoder.key(bytes(key)).map(ObjectKey::text).orElse(null)).isEqualTo(expected);
+    }
+
     private ObjectDecoder decoder(String provider, byte[]... secrets) throws IOException {
         var text = new StringBuilder("resources:\n");
         for (var secret : secrets) {
@@ -195,7 +210,7 @@ class ObjectDecoderTest {
                             .formatted(provider, Base64.getEncoder().encodeToString(secret)));
         }
         return new ObjectDecoder(
-                EncryptionConfig.read(Files.writeString(directory.resolve("config"), text)));
+                EncryptionConfig.read(Files.writeString(directory.resolve("config"), text)), "");
     }
 
     private static void assertUnreadable(ObjectDecoder decoder, byte[] value, String reason) {

@@ -17,7 +17,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
-import dev.quorate.backup.kubernetes.EncryptionConfig;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.restore.plan.RestoreTarget;
 
@@ -135,7 +135,7 @@ final class RecoveryPlanner {
                 HistoryQuery.of(KeyScope.all()).revisions(start.firstRevision(), to.lastRevision());
         return Optional.of(
                         new KubeDeletionService(scope)
-                                .find(query, EncryptionConfig.NONE, identity, NONE))
+                                .find(query, ObjectDecoder.DEFAULT, identity, NONE))
                 .filter(KubeDeletionService.Incidents::kubernetes);
     }
 

@@ -7,7 +7,6 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.restore.kubernetes.IncidentDetector;
@@ -51,12 +50,9 @@ public record KubeDeletionService(BackupScope scope) {
 
     /// @param options appended to the restore commands; empty or starting with a space
     public Incidents find(
-            HistoryQuery query,
-            EncryptionConfig encryption,
-            String options,
-            ProgressListener progress)
+            HistoryQuery query, ObjectDecoder decoder, String options, ProgressListener progress)
             throws IOException, InterruptedException {
-        var detector = new IncidentDetector(new ObjectDecoder(encryption));
+        var detector = new IncidentDetector(decoder);
         var newest = new KeyHistoryService(scope).read(query.withValues(), detector, progress);
         var toEnd = query.until().equals(Instant.MAX) && query.lastRevision() == Long.MAX_VALUE;
         var later = new HashSet<ObjectSelection>();

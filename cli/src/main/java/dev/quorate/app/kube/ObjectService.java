@@ -217,7 +217,7 @@ public record ObjectService(
     private void forEach(BackupKeys keys, BiConsumer<ObjectKey, BackupKey> visitor)
             throws IOException, InterruptedException {
         keys.forEach(stored ->
-                ObjectKey.parse(stored.key())
+                decoder.key(stored.key())
                         .filter(filter::matches)
                         .ifPresent(key -> visitor.accept(key, stored)));
     }
@@ -298,7 +298,7 @@ public record ObjectService(
 
         @Override
         public void change(KeyEvent event) {
-            ObjectKey.parse(event.key()).filter(filter::matches).ifPresent(key -> add(key, event));
+            decoder.key(event.key()).filter(filter::matches).ifPresent(key -> add(key, event));
         }
 
         private void add(ObjectKey key, KeyEvent event) {

@@ -13,6 +13,7 @@ import dev.quorate.manager.spec.yaml.SectionSchema;
 import dev.quorate.manager.spec.yaml.YamlDocument;
 import dev.quorate.manager.spec.yaml.YamlNode;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -27,12 +28,24 @@ import java.util.TreeMap;
 ///
 /// @param labels added to every alert
 public record DaemonConfig(
-        List<Channel> channels, Map<String, String> labels, Optional<Heartbeat> heartbeat) {
-    static final String FILE = "daemon.yaml";
+        List<Channel> channels,
+        Map<String, String> labels,
+        Optional<Heartbeat> heartbeat,
+        DaemonOptions options) {
+    public static final String FILE = "daemon.yaml";
 
     private static final DaemonConfig NONE =
-            new DaemonConfig(List.of(), Map.of(), Optional.empty());
-    private static final SectionSchema ROOT = schema(FILE, "notifications", "labels", "heartbeat");
+            new DaemonConfig(List.of(), Map.of(), Optional.empty(), DaemonOptions.NONE);
+    private static final SectionSchema ROOT =
+            schema(
+                    FILE,
+                    "notifications",
+                    "labels",
+                    "heartbeat",
+                    "listen",
+                    "identities",
+                    "tls",
+                    "logFormat");
     private static final SectionSchema CHANNEL =
             schema("notifications[]", "webhook", "alertmanager", "command");
     private static final Field.Rule<ReceiverUrl> URL = value -> ReceiverUrl.parse(value.text());
@@ -69,6 +82,23 @@ public record DaemonConfig(
         throw new SpecResult.Invalid(file.toString(), problems.sorted(), truncated).toException();
     }
 
+    /// Returns the text of the file with other options, and with all other lines unchanged.
+    ///
+    /// @return empty if the file is a link, or has a layout that cannot be edited by line
+    public Optional<String> edited(Path file, DaemonOptions wanted) throws IOException {
+        var text = Files.exists(file) ? Files.readString(file) : "";
+        for (var line : wanted.lines()) {
+            if (!options.lines().contains(line)) {
+                var old = "(?m)^" + line.split(":", 2)[0] + ":.*\\R?([ -].*\\R?)*";
+                text = text.replaceFirst(old, "").replaceFirst("(?<=.)\\z", "\n") + line + "\n";
+            }
+        }
+        var problems = new ProblemCollector(FILE);
+        var result = YamlDocument.read(text, problems).map(root -> decode(root, problems));
+        var valid = problems.isEmpty() && result.orElse(NONE).options.equals(wanted);
+        return Optional.of(text).filter(_ -> valid && !Files.isSymbolicLink(file));
+    }
+
     private static DaemonConfig decode(YamlNode node, ProblemCollector problems) {
         if (!(node instanceof YamlNode.Mapping mapping)) {
             if (!(node instanceof YamlNode.Scalar scalar && scalar.isNull())) {
@@ -90,7 +120,8 @@ public record DaemonConfig(
                 channels.stream().distinct().toList(),
                 root.field("labels").map(DaemonConfig::labels).orElse(Map.of()),
                 root.section("heartbeat", schema("heartbeat", "url", "every"))
-                        .flatMap(DaemonConfig::heartbeat));
+                        .flatMap(DaemonConfig::heartbeat),
+                DaemonOptions.decode(root));
     }
 
     private static List<Channel> channels(Section item) {
@@ -136,7 +167,7 @@ public record DaemonConfig(
                 .map(url -> new Heartbeat(url, every.orElse(Duration.ofMinutes(1))));
     }
 
-    private static SectionSchema schema(String path, String... keys) {
+    static SectionSchema schema(String path, String... keys) {
         return new SectionSchema(path, List.of(keys), Map.of());
     }
 }

@@ -11,7 +11,6 @@ import dev.quorate.app.UnlockedOperation;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.state.JournalEntry.Type;
 import dev.quorate.restore.kubernetes.KubeClient;
@@ -29,7 +28,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Re-creates deleted Kubernetes objects from the backups, through an API server.
-public record KubeRestoreService(AppContext app, BackupScope scope, EncryptionConfig encryption) {
+public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecoder decoder) {
     /// The planned or actual outcome of a restore.
     ///
     /// @param sameCluster whether the server is known to belong to the cluster that was backed up
@@ -90,7 +89,7 @@ public record KubeRestoreService(AppContext app, BackupScope scope, EncryptionCo
             var liveUid = api.clusterUid();
             ObjectRestorer.requireNotTerminating(api, selection);
             var wanted = target.isPresent() ? target.get() : beforeDeletion(selection, progress);
-            var decoder = new ObjectDecoder(encryption);
+
             try (var keys =
                     new KeyRestoreService(app, scope)
                             .select(wanted, KeyScope.all(), Optional.of(decoder), progress)) {
@@ -195,7 +194,7 @@ public record KubeRestoreService(AppContext app, BackupScope scope, EncryptionCo
             throws IOException, InterruptedException {
         try (var transfer = progress.transfer()) {
             var key =
-                    new ObjectDeletionSearch(scope.history(transfer), new ObjectDecoder(encryption))
+                    new ObjectDeletionSearch(scope.history(transfer), decoder)
                             .deletedKey(selection, app.clock().instant());
             return new RestoreTarget.BeforeDelete(
                     key.orElseThrow(() ->
@@ -220,7 +219,11 @@ public record KubeRestoreService(AppContext app, BackupScope scope, EncryptionCo
                 code,
                 problem,
                 "Nothing was changed.",
-                "quorate kube deleted -c %s  # lists deletions and the commands that undo them"
-                        .formatted(scope.name()));
+                "quorate kube deleted -c %s%s  # lists deletions and the commands that undo them"
+                        .formatted(
+                                scope.name(),
+                                decoder.prefix().isEmpty()
+                                        ? ""
+                                        : " --etcd-prefix " + ShellText.quoted(decoder.prefix())));
     }
 }

@@ -12,9 +12,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
-import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.repository.Successions.Replacement;
@@ -175,15 +173,13 @@ public final class RestoreSources implements SnapshotHistorySearch {
                             new NearestPoint(last.lineage(), last.revision(), Optional.empty())),
                     Optional.empty());
         }
+        var objects = decoder.orElse(ObjectDecoder.DEFAULT);
         if (!(target instanceof RestoreTarget.BeforeDelete(var key, _))
                 || !(resolution instanceof Resolution.Chosen(var point))
-                || ObjectKey.parse(key).isEmpty()) {
+                || objects.key(key).isEmpty()) {
             return resolution;
         }
-        var search =
-                new ObjectDeletionSearch(
-                        scope.history(TransferListener.none()),
-                        decoder.orElseGet(() -> new ObjectDecoder(EncryptionConfig.NONE)));
+        var search = new ObjectDeletionSearch(scope.history(TransferListener.none()), objects);
         var start = search.start(key, point.lineage(), point.revision());
         // The resolver's first sentence names the revision at which the key was removed.
         var explanation =

@@ -2,12 +2,16 @@ package dev.quorate.app.systemd;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.ExternalCommand;
@@ -23,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
@@ -50,6 +55,9 @@ public record DaemonInstaller(AppContext app) {
     /// An installation that has not been carried out.
     ///
     /// @param variables the names of the variables to copy to the credentials file
+    /// @param options the daemon's options, as lines of `daemon.yaml`
+    /// @param changes the options and lines of the unit that are removed (`-`) or added (`+`)
+    /// @param config the new text of `daemon.yaml`, which may contain secrets; empty if unchanged
     public record Plan(
             Path unitFile,
             String user,
@@ -57,23 +65,50 @@ public record DaemonInstaller(AppContext app) {
             List<String> clusters,
             Path credentialsFile,
             List<String> variables,
-            String unit) {}
+            String unit,
+            List<String> options,
+            List<String> changes,
+            @JsonIgnore Optional<String> config) {}
 
-    /// @param arguments the options of `daemon run`
     /// @param copyCredentials whether to copy the `AWS_*` and proxy variables if a cluster uses S3
-    public Plan plan(List<String> arguments, boolean copyCredentials) throws IOException {
+    public Plan plan(DaemonConfig config, DaemonOptions options, boolean copyCredentials)
+            throws IOException {
         var root = app.stateRoot();
         var user = Files.exists(root) ? Files.getOwner(root).getName() : app.machine().userName();
         var launcher = Path.of(System.getProperty("quorate.launcher", "/usr/bin/quorate"));
-        var environment = new TreeMap<>(app.variables());
+        var installed =
+                Files.isReadable(UnitFiles.UNIT)
+                        ? Files.readAllLines(UnitFiles.UNIT)
+                        : List.<String>of();
+        var environment = UnitFiles.environment(installed);
+        if (!root.toString().equals(environment.get("QUORATE_HOME"))) {
+            installed = List.of();
+            environment.clear();
+        }
+        // The shared state must be the one that this command sees.
+        environment.keySet().removeIf(name -> name.startsWith(EtcdStateSettings.URL));
+        environment.putAll(app.variables());
         environment.keySet().retainAll(SETTINGS);
+        environment.values().removeIf(String::isEmpty);
         environment.put("QUORATE_HOME", root.toString());
         var java = Path.of(System.getProperty("java.home"));
         if (!java.equals(launcher.resolve("../../runtime").normalize())) {
             environment.put("QUORATE_JDK", java.toString());
         }
-        var command = new ArrayList<>(List.of(launcher.toString(), "daemon", "run"));
-        command.addAll(arguments);
+        var unit = UnitFiles.unit(user, environment, List.of(launcher.toString(), "daemon", "run"));
+        var changes = differences(config.options().lines(), options.lines());
+        var file = root.resolve(DaemonConfig.FILE);
+        var edited = changes.isEmpty() ? Optional.<String>empty() : config.edited(file, options);
+        if (!changes.isEmpty() && edited.isEmpty()) {
+            throw refusal(
+                    Failure.REFUSED,
+                    file + " is a link, or has a layout that Quorate cannot edit",
+                    "set these options in the file, then run the same command again:\n"
+                            + String.join("\n", options.lines()));
+        }
+        if (!installed.isEmpty()) {
+            changes.addAll(differences(installed, unit.lines().toList()));
+        }
 
         var clusters = new ArrayList<String>();
         var usesS3 = false;
@@ -99,7 +134,21 @@ public record DaemonInstaller(AppContext app) {
                 copyCredentials && (usesS3 || app.stateDirectory().stateStore().shared())
                         ? List.copyOf(awsVariables().keySet())
                         : List.of(),
-                UnitFiles.unit(user, environment, command));
+                unit,
+                options.lines(),
+                changes,
+                edited);
+    }
+
+    private static List<String> differences(List<String> before, List<String> after) {
+        var lines = new ArrayList<String>();
+        before.stream()
+                .filter(line -> !after.contains(line))
+                .forEach(line -> lines.add("- " + line));
+        after.stream()
+                .filter(line -> !before.contains(line))
+                .forEach(line -> lines.add("+ " + line));
+        return lines;
     }
 
     private SortedMap<String, String> awsVariables() {
@@ -182,6 +231,11 @@ public record DaemonInstaller(AppContext app) {
                             awsVariables());
             Files.createDirectories(file.resolveSibling(""));
             DurableFiles.replace(file, text.getBytes(UTF_8));
+        }
+        if (plan.config().isPresent()) {
+            var file = DurableFiles.directory(plan.stateDirectory()).resolve(DaemonConfig.FILE);
+            DurableFiles.replace(file, plan.config().get().getBytes(UTF_8));
+            DurableFiles.giveToOwner(file);
         }
         DurableFiles.replace(plan.unitFile(), plan.unit().getBytes(UTF_8));
         Files.setPosixFilePermissions(

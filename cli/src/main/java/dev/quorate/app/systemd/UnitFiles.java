@@ -8,6 +8,9 @@ import dev.quorate.Text;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -82,6 +85,18 @@ final class UnitFiles {
                         command.stream()
                                 .map(argument -> word(argument).replace("$", "$$"))
                                 .collect(Collectors.joining(" ")));
+    }
+
+    /// Returns the variables that [#environmentLine] has written to a unit.
+    static Map<String, String> environment(List<String> unit) {
+        var variables = new TreeMap<String, String>();
+        unit.stream()
+                .map(Pattern.compile("Environment=(\"?)(\\w+)=(.*)\\1")::matcher)
+                .filter(Matcher::matches)
+                .forEach(line ->
+                        variables.put(
+                                line.group(2), line.group(3).replaceAll("\\\\(.)|%(%)", "$1$2")));
+        return variables;
     }
 
     static String environmentLine(String name, String value) {

@@ -5,7 +5,6 @@ import dev.quorate.app.systemd.DaemonInstaller;
 import dev.quorate.app.systemd.DaemonInstaller.Plan;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
-import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.ServerOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -15,8 +14,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 
 /// Implements `daemon install`.
 @Command(
@@ -27,8 +24,9 @@ import java.util.List;
                 + " directory. If a cluster uses S3, also copies the AWS_* and proxy variables to"
                 + " /etc/quorate/store.env (mode 0600). Succeeds only when the running daemon has"
                 + " reached each cluster and its backup store.",
-            "Needs root. Run it again to change the options or the credentials; local members keep"
-                    + " running. --dry-run prints the unit.",
+            "Needs root. Options are saved in daemon.yaml in the state directory. Run it again to"
+                + " change options or the credentials; other options stay, and local members keep"
+                + " running. --dry-run prints the changes and the unit.",
             "--identity is needed only if backups are encrypted: for drills, and for the"
                     + " dashboard's key sizes and restore plans."
         },
@@ -43,7 +41,6 @@ public final class DaemonInstallCommand extends BaseCommand {
     @Option(names = "--no-credentials", description = "Do not copy the AWS_* and proxy variables.")
     private boolean noCredentials;
 
-    @Mixin private IdentityOption identity;
     @Mixin private ChangeOptions options;
     @Mixin private OutputOptions output;
 
@@ -51,9 +48,11 @@ public final class DaemonInstallCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         // A daemon that works must not be replaced by one that exits at once.
-        var _ = DaemonConfig.read(app().stateDirectory().root());
+        var config = DaemonConfig.read(app().stateDirectory().root());
+        var wanted = server.or(config);
+        var _ = server.load(wanted);
         var installer = new DaemonInstaller(app());
-        var plan = installer.plan(daemonArguments(), !noCredentials);
+        var plan = installer.plan(config, wanted, !noCredentials);
         if (options.dryRun) {
             describe(plan);
             terminal.print(plan, output.format, _ -> terminal.data(plan.unit().stripTrailing()));
@@ -75,21 +74,13 @@ public final class DaemonInstallCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private List<String> daemonArguments() throws IOException {
-        var arguments = new ArrayList<>(server.arguments());
-        // An unusable file is reported now, not after the unit has been installed.
-        var _ = identity.identities();
-        for (var file : identity.files()) {
-            arguments.addAll(List.of("--identity", file.toAbsolutePath().toString()));
-        }
-        return arguments;
-    }
-
     private void describe(Plan plan) {
         var terminal = terminal();
         terminal.note(
                 "Unit         %s (user %s, state directory %s)"
                         .formatted(plan.unitFile(), plan.user(), plan.stateDirectory()));
+        plan.options().forEach(line -> terminal.note("Option       " + line));
+        plan.changes().forEach(line -> terminal.note("Change       " + line));
         if (!plan.variables().isEmpty()) {
             terminal.note(
                     "Credentials  %s (mode 0600): %s"

@@ -2,8 +2,8 @@ package dev.quorate.cli.admin;
 
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.ServerOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.Daemon;
@@ -12,13 +12,14 @@ import dev.quorate.daemon.HttpListener;
 import dev.quorate.daemon.LogFormat;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.host.ssh.SshConnection;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 
 /// Implements `daemon run`.
 @Command(
@@ -33,7 +34,7 @@ import java.time.Duration;
                     + " except on loopback. /metrics, /healthz and /readyz on the same port need"
                     + " neither.",
             "--identity is needed only if backups are encrypted: for drills, and for the"
-                    + " dashboard's key sizes and restore plans."
+                + " dashboard's key sizes and restore plans. Options override those in daemon.yaml."
         },
         footer = {
             "  quorate daemon run",
@@ -46,21 +47,15 @@ public final class DaemonRunCommand extends BaseCommand {
 
     @Mixin private ServerOptions server;
 
-    @Option(
-            names = "--log-format",
-            paramLabel = "text|json",
-            defaultValue = "text",
-            description = "Format of the log on standard error (default: ${DEFAULT-VALUE})")
-    private LogFormat logFormat = LogFormat.TEXT;
-
-    @Mixin private IdentityOption identity;
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-        // This comes first, because the first logger that is created decides the log format.
-        DaemonLog.configure(logFormat, spec.findOption("--verbose").<Boolean>getValue());
-        var identities = identity.identities();
-        var certificate = server.certificate();
+        var options = server.or(DaemonConfig.read(app().stateRoot()));
+        // This comes early, because the first logger that is created decides the log format.
+        DaemonLog.configure(
+                options.logFormat().equals(Optional.of("json")) ? LogFormat.JSON : LogFormat.TEXT,
+                spec.findOption("--verbose").<Boolean>getValue());
+        var loaded = server.load(options);
+        var identities = loaded.identities();
         var terminal = terminal();
         var home = app().stateDirectory();
         ClusterReconciler.Binaries binaries = version -> app().binaries(version, terminal);
@@ -71,7 +66,8 @@ public final class DaemonRunCommand extends BaseCommand {
                         binaries,
                         Jobs.of(app(), binaries, identities).forDaemon(),
                         metrics,
-                        HttpListener.of(app(), metrics, identities, server.listen(), certificate),
+                        HttpListener.of(
+                                app(), metrics, identities, loaded.listen(), loaded.certificate()),
                         app().clock());
         var hook = new Thread(() -> stop(daemon), "stop");
         Runtime.getRuntime().addShutdownHook(hook);
@@ -95,7 +91,9 @@ public final class DaemonRunCommand extends BaseCommand {
     /// Exits with code 0 after a clean shutdown, regardless of the signal.
     private static void stop(Daemon daemon) {
         try {
-            if (daemon.stop(STOP_TIMEOUT)) {
+            var stopped = daemon.stop(STOP_TIMEOUT);
+            SshConnection.closeAll();
+            if (stopped) {
                 Runtime.getRuntime().halt(ExitCode.DONE);
             }
         } catch (InterruptedException told) {

@@ -50,7 +50,7 @@ public final class KubeDeletedCommand extends BaseCommand {
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
-    @Mixin private EncryptionOption encryption;
+    @Mixin private DecoderOptions storage;
     @Mixin private OutputOptions output;
 
     @Override
@@ -71,10 +71,10 @@ public final class KubeDeletedCommand extends BaseCommand {
                     ShellText.arguments(store.arguments())
                             + ShellText.arguments(trust.arguments(scope))
                             + ShellText.arguments(identity.arguments())
-                            + ShellText.arguments(encryption.arguments());
+                            + ShellText.arguments(storage.arguments());
             var found =
                     new KubeDeletionService(scope)
-                            .find(query, encryption.config(), options, terminal);
+                            .find(query, storage.decoder(), options, terminal);
             terminal.print(
                     found,
                     output.format,
@@ -82,6 +82,11 @@ public final class KubeDeletedCommand extends BaseCommand {
                             terminal.data(
                                     table(found),
                                     "No deletions found since %s.".formatted(Text.time(start))));
+            if (!found.kubernetes() && found.items().isEmpty()) {
+                terminal.note(
+                        "No Kubernetes object was written in this period. Check that --etcd-prefix"
+                                + " matches the API server's.");
+            }
             if (found.routine() > 0) {
                 terminal.note(Text.count(found.routine(), "routine deletion") + " not shown.");
             }

@@ -88,7 +88,7 @@ public final class KubeRestoreCommand extends BaseCommand {
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
-    @Mixin private EncryptionOption encryption;
+    @Mixin private DecoderOptions storage;
     @Mixin private ConfirmOptions change;
     @Mixin private OutputOptions output;
 
@@ -106,7 +106,7 @@ public final class KubeRestoreCommand extends BaseCommand {
         try (var scope =
                 trust.open(app(), option.required(), store.address(spec.commandLine()))
                         .withIdentities(identity.identities())) {
-            var service = new KubeRestoreService(app(), scope, encryption.config());
+            var service = new KubeRestoreService(app(), scope, storage.decoder());
             var config = Kubeconfig.read(kubeconfig(), Optional.ofNullable(context));
             try (var plan = service.plan(selection, wanted, config, terminal)) {
                 plan.point().explanation().forEach(terminal::note);
@@ -145,6 +145,7 @@ public final class KubeRestoreCommand extends BaseCommand {
                     service.closeKilled(plan, options());
                 }
                 terminal.print(result, output.format, this::printSummary);
+                plan.restorer().remedies().forEach(terminal::next);
                 return result.count(Action.FAILED) > 0 ? ExitCode.WARNINGS : ExitCode.DONE;
             }
         }
@@ -169,7 +170,7 @@ public final class KubeRestoreCommand extends BaseCommand {
                         store.arguments(),
                         identity.arguments(),
                         trust.arguments(),
-                        encryption.arguments())
+                        storage.arguments())
                 .flatMap(List::stream)
                 .toList();
     }

@@ -9,7 +9,6 @@ import dev.quorate.app.kube.ObjectService;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -44,7 +43,7 @@ abstract class ObjectCommand extends BaseCommand {
             description = "Only objects in this namespace (default: all namespaces).")
     private @Nullable String namespace;
 
-    @Mixin private EncryptionOption encryption;
+    @Mixin private DecoderOptions storage;
 
     @Mixin private ClusterOption cluster;
     @Mixin private StoreOptions store;
@@ -97,12 +96,12 @@ abstract class ObjectCommand extends BaseCommand {
                                 .flatMap(List::stream)
                                 .toList();
         return new ObjectService(
-                new ObjectDecoder(encryption.config()),
+                storage.decoder(),
                 presenter,
                 ObjectFilter.parse(
                         objects == null ? "" : unescaped(objects),
                         namespace == null ? "" : unescaped(namespace)),
-                ShellText.arguments(source));
+                ShellText.arguments(source) + ShellText.arguments(storage.arguments()));
     }
 
     final String requireName(String object) {

@@ -1,10 +1,15 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.notify.DaemonOptions;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.ListenAddress;
+import dev.quorate.daemon.LogFormat;
 import dev.quorate.web.ServerCertificate;
 
 import org.jspecify.annotations.Nullable;
 
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -12,21 +17,19 @@ import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
-/// The options of the daemon's HTTP server.
+/// The options of the daemon, which override those in `daemon.yaml`.
 public final class ServerOptions {
     @Option(
             names = "--listen",
             paramLabel = "ADDRESS:PORT|off",
-            converter = ListenOption.class,
             description =
                     "Address for the dashboard, the API and metrics, or off (default:"
                         + " 127.0.0.1:7380). If the default port is in use, the daemon runs without"
                         + " it until it is free.")
-    private @Nullable ListenAddress listen;
+    private @Nullable String listen;
 
     @Option(
             names = "--tls-cert",
@@ -39,36 +42,63 @@ public final class ServerOptions {
     @Option(names = "--tls-key", paramLabel = "FILE", description = "PEM key of the certificate.")
     private @Nullable Path key;
 
+    @Option(
+            names = "--log-format",
+            paramLabel = "text|json",
+            description = "Format of the log on standard error (default: text)")
+    private @Nullable LogFormat logFormat;
+
+    @Mixin private IdentityOption identity;
+
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
 
-    public ListenAddress listen() {
-        return listen == null ? ListenAddress.DEFAULT : listen;
-    }
-
-    /// Reads and checks the certificate and its key.
-    public Optional<ServerCertificate> certificate() throws IOException {
-        if (certificate == null && key == null) {
-            return Optional.empty();
-        }
-        if (certificate == null || key == null) {
+    /// Returns the given options, completed from `daemon.yaml`.
+    public DaemonOptions or(DaemonConfig stored) {
+        if ((certificate == null) != (key == null)) {
             throw new ParameterException(
                     spec.commandLine(), "--tls-cert and --tls-key must be used together");
         }
-        return Optional.of(ServerCertificate.read(certificate, key));
+        return new DaemonOptions(
+                        Optional.ofNullable(listen),
+                        identity.files().stream().map(ServerOptions::absolute).toList(),
+                        certificate == null || key == null
+                                ? Optional.empty()
+                                : Optional.of(
+                                        new DaemonOptions.Tls(
+                                                absolute(certificate), absolute(key))),
+                        Optional.ofNullable(logFormat)
+                                .map(format -> format.name().toLowerCase(Locale.ROOT)))
+                .or(stored.options());
     }
 
-    /// Returns the options for `daemon run` in another working directory, after checking the files.
-    public List<String> arguments() throws IOException {
-        var arguments = new ArrayList<String>();
-        if (listen != null) {
-            arguments.add("--listen");
-            arguments.add(spec.findOption("--listen").originalStringValues().getLast());
+    private static String absolute(Path file) {
+        return file.toAbsolutePath().toString();
+    }
+
+    /// The options after their files have been read and checked.
+    public record Loaded(
+            ListenAddress listen,
+            AgeIdentities identities,
+            Optional<ServerCertificate> certificate) {}
+
+    public Loaded load(DaemonOptions options) throws IOException {
+        ListenAddress address;
+        try {
+            address = options.listen().map(ListenAddress::parse).orElse(ListenAddress.DEFAULT);
+        } catch (IllegalArgumentException invalid) {
+            var source = listen == null ? "listen in daemon.yaml: " : "--listen: ";
+            throw new ParameterException(spec.commandLine(), source + invalid.getMessage());
         }
-        if (certificate().isPresent() && certificate != null && key != null) {
-            arguments.addAll(List.of("--tls-cert", certificate.toAbsolutePath().toString()));
-            arguments.addAll(List.of("--tls-key", key.toAbsolutePath().toString()));
-        }
-        return arguments;
+        var tls = options.tls().orElse(null);
+        return new Loaded(
+                address,
+                AgeIdentities.read(
+                        options.identities().stream().map(Path::of).toArray(Path[]::new)),
+                tls == null
+                        ? Optional.empty()
+                        : Optional.of(
+                                ServerCertificate.read(
+                                        Path.of(tls.certFile()), Path.of(tls.keyFile()))));
     }
 }

@@ -16,6 +16,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /// Tests the reading of `daemon.yaml`.
 class DaemonConfigTest {
@@ -41,6 +43,19 @@ class DaemonConfigTest {
                         "command /usr/local/bin/page-me");
         assertThat(config.labels()).containsEntry("site", "eu-1");
         assertThat(config.heartbeat().orElseThrow().every()).isEqualTo(Duration.ofMinutes(1));
+    }
+
+    @Test
+    void editsOnlyTheOptionsThatChange() throws IOException {
+        var config = read("identities:\n- /old\n# Site\nlabels: {site: a}\nlisten: off");
+        var given =
+                new DaemonOptions(
+                        Optional.empty(), List.of("/a \"b"), Optional.empty(), Optional.empty());
+        var file = home.resolve("daemon.yaml");
+
+        assertThat(config.edited(file, given.or(config.options())))
+                .contains("# Site\nlabels: {site: a}\nlisten: off\nidentities: [\"/a \\\"b\"]\n");
+        assertThat(read("{labels: {site: a}}").edited(file, given)).isEmpty();
     }
 
     @ParameterizedTest

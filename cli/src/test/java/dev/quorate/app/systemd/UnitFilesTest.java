@@ -21,6 +21,8 @@ class UnitFilesTest {
                         Map.of("QUORATE_HOME", "/a b/5%"),
                         List.of("/bin/quorate", "/$x\"y"));
 
+        assertThat(UnitFiles.environment(unit.lines().toList()))
+                .isEqualTo(Map.of("QUORATE_HOME", "/a b/5%"));
         assertThat(unit.lines())
                 .contains(
                         "User=ops",

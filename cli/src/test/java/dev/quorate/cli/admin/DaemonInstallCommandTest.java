@@ -7,6 +7,7 @@ import dev.quorate.cli.Shell;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests the parts of `daemon install` that need no systemd.
@@ -29,8 +30,22 @@ class DaemonInstallCommandTest {
                         "\nKillMode=process\n",
                         "\nUser=" + System.getProperty("user.name") + "\n",
                         "QUORATE_HOME=" + home,
-                        " daemon run --listen 127.0.0.1:9000\n");
+                        " daemon run\n");
         assertThat(home).doesNotExist();
+    }
+
+    @Test
+    void keepsStoredOptionsAndShowsChanges() throws Exception {
+        Files.writeString(directory.resolve("daemon.yaml"), "listen: off\nlogFormat: text\n");
+
+        var run =
+                new Shell(directory).run("daemon", "install", "--dry-run", "--log-format", "json");
+
+        assertThat(run.err().lines())
+                .containsSubsequence(
+                        "Option       listen: \"off\"",
+                        "Change       - logFormat: text",
+                        "Change       + logFormat: json");
     }
 
     @Test

@@ -9,14 +9,18 @@ import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.keys.BackupKey;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.SequencedSet;
+import java.util.regex.Pattern;
 
 /// Groups deletions of Kubernetes objects into incidents, and leaves out routine deletions. It
 /// needs all changes with their values, because a deletion does not say what was deleted.
@@ -24,25 +28,30 @@ public final class IncidentDetector implements HistoryVisitor {
     /// The longest pause within an incident. Kubernetes deletes Pods after a grace period of 30s.
     private static final Duration PAUSE_MAX = Duration.ofSeconds(40);
 
-    /// Kinds that usually belong to a controller. They are routine unless a change shows otherwise.
-    private static final Set<String> CONTROLLED =
-            Set.of("pods", "replicasets", "controllerrevisions", "jobs", "endpointslices");
+    /// The suffixes that controllers add to names: a hash, or the minute of a CronJob's run.
+    private static final Pattern GENERATED =
+            Pattern.compile("jobs/.*-(29|[3-9]\\d)\\d{6}|(?!jobs/).*-[b-df-hj-np-tv-xz24-9]{5,10}");
+
+    private static final Pattern HELM_RELEASE =
+            Pattern.compile("(sh\\.helm\\.release\\..*\\.v)(\\d{1,9})");
 
     private final ObjectDecoder decoder;
     private final List<Incident> incidents = new ArrayList<>();
     private final List<RevisionRange.Missing> gaps = new ArrayList<>();
     private final Map<ObjectKey, Seen> seen = new HashMap<>();
     private final Map<String, Incident> open = new HashMap<>();
+    private final Map<ObjectKey, Incident> deleted = new HashMap<>();
     private long routine;
     private boolean kubernetes;
 
+    /// @param owned whether the object has an owner
     /// @param began the change that made the object terminating
-    private record Seen(boolean routine, Optional<KeyEvent> began) {}
+    private record Seen(boolean routine, boolean owned, Optional<KeyEvent> began) {}
 
-    /// Related deletions: those in one namespace without a long pause, of a definition and its
-    /// custom resources, or of one cluster-scoped object.
+    /// Related deletions: those in one namespace without a long pause, of a definition with its
+    /// custom resources and their dependents, or of one cluster-scoped object.
     public static final class Incident {
-        private final List<ObjectKey> objects = new ArrayList<>();
+        private final SequencedSet<ObjectKey> objects = new LinkedHashSet<>();
         private KeyEvent first;
         private Instant until;
         private boolean terminating;
@@ -76,7 +85,7 @@ public final class IncidentDetector implements HistoryVisitor {
         /// Returns the selection that restores the objects.
         public ObjectSelection selection() {
             var key = objects.getFirst();
-            return wholeNamespace() || (objects.size() > 1 && !isContainer(key))
+            return wholeNamespace() || (objects.size() > 1 && !ObjectRules.isContainer(key))
                     ? ObjectSelection.ofNamespace(isNamespace(key) ? key.name() : key.namespace())
                     : new ObjectSelection(key.qualifiedResource(), key.namespace(), key.name());
         }
@@ -86,11 +95,6 @@ public final class IncidentDetector implements HistoryVisitor {
         public boolean objectsFirst() {
             return objectsFirst;
         }
-
-        /// Each `helm upgrade` deletes the Secret of the oldest release.
-        private boolean isHelmCleanup() {
-            return objects.size() == 1 && objects.getFirst().name().startsWith("sh.helm.release.");
-        }
     }
 
     public IncidentDetector(ObjectDecoder decoder) {
@@ -99,7 +103,7 @@ public final class IncidentDetector implements HistoryVisitor {
 
     /// Returns the incidents, oldest first.
     public List<Incident> incidents() {
-        return incidents.stream().filter(incident -> !incident.isHelmCleanup()).toList();
+        return incidents.stream().filter(incident -> !incident.objects.isEmpty()).toList();
     }
 
     public List<RevisionRange.Missing> gaps() {
@@ -108,7 +112,7 @@ public final class IncidentDetector implements HistoryVisitor {
 
     /// Returns the number of deletions that were left out.
     public long routine() {
-        return routine + incidents.stream().filter(Incident::isHelmCleanup).count();
+        return routine;
     }
 
     /// Returns whether any value was written by an API server. Other programs also use `/registry`.
@@ -120,6 +124,7 @@ public final class IncidentDetector implements HistoryVisitor {
     public void startLineage(Timeline.LineageHistory lineage) {
         seen.clear();
         open.clear();
+        deleted.clear();
     }
 
     @Override
@@ -129,7 +134,7 @@ public final class IncidentDetector implements HistoryVisitor {
 
     @Override
     public void change(KeyEvent change) {
-        ObjectKey.parse(change.key())
+        decoder.key(change.key())
                 .ifPresent(key -> {
                     if (change.kind() == KeyEvent.Kind.DELETED) {
                         deleted(key, change);
@@ -144,21 +149,32 @@ public final class IncidentDetector implements HistoryVisitor {
         if (ObjectRules.isTransient(key)) {
             return;
         }
+        // Each `helm upgrade` deletes the Secret of the oldest release just before it adds one.
+        var release = HELM_RELEASE.matcher(key.name());
+        if (change.kind() == KeyEvent.Kind.CREATED
+                && release.matches()
+                && open.get(key.namespace()) instanceof Incident last
+                && last.objects.size() == 1) {
+            var old = HELM_RELEASE.matcher(last.objects.getFirst().name());
+            if (old.matches()
+                    && old.group(1).equals(release.group(1))
+                    && Integer.parseInt(old.group(2)) < Integer.parseInt(release.group(2))) {
+                hide(last.objects.getFirst());
+            }
+        }
         try {
             var object = decoder.decode(change.key(), change.value()).json();
-            var previous = Optional.ofNullable(seen.get(key));
-            var earlier = previous.flatMap(Seen::began);
+            var earlier = Optional.ofNullable(seen.get(key)).flatMap(Seen::began);
             var began = earlier.or(() -> ObjectRules.deletionRequested(object).map(_ -> change));
-            // The kubelet marks a terminating Pod as finished.
-            var expected =
-                    previous.filter(_ -> earlier.isPresent())
-                            .map(Seen::routine)
-                            .orElseGet(() ->
-                                    ObjectRules.isFinished(key, object)
-                                            || ObjectRules.isControlled(key, object));
-            seen.put(key, new Seen(expected, began));
-            if (isContainer(key) && earlier.isEmpty() && began.isPresent()) {
-                var incident = add(key, change, change);
+            var controlled = ObjectRules.controller(key, object).isPresent();
+            var owned = !object.at("/metadata/ownerReferences").isEmpty();
+            seen.put(key, new Seen(controlled && ObjectRules.isReplica(key), owned, began));
+            if (change.kind() == KeyEvent.Kind.CREATED
+                    && (controlled || ObjectRules.service(key).isPresent())) {
+                hide(key);
+            }
+            if (ObjectRules.isContainer(key) && earlier.isEmpty() && began.isPresent()) {
+                var incident = add(key, false, change, change);
                 incident.terminating = true;
                 incident.objectsFirst = incident.objects.size() > 1;
             }
@@ -169,45 +185,67 @@ public final class IncidentDetector implements HistoryVisitor {
 
     private void deleted(ObjectKey key, KeyEvent change) {
         var known = Optional.ofNullable(seen.remove(key));
-        var resource = ObjectRules.resource(key);
+        // A deletion has no value. Without an earlier change, only the name shows a controller.
         if (ObjectRules.isTransient(key)
-                || resource.equals("endpoints")
-                || known.map(Seen::routine).orElse(CONTROLLED.contains(resource))) {
+                || ObjectRules.service(key)
+                        .map(deleted::get)
+                        .filter(service -> isOpen(service, change))
+                        .isPresent()
+                || known.map(Seen::routine)
+                        .orElseGet(() ->
+                                ObjectRules.isReplica(key)
+                                        && GENERATED
+                                                .matcher(key.resource() + "/" + key.name())
+                                                .matches())) {
             routine++;
-        } else if (isContainer(key)) {
-            add(key, change, change).terminating = false;
+        } else if (ObjectRules.isContainer(key)) {
+            add(key, false, change, change).terminating = false;
             open.remove(key.name());
         } else {
-            add(key, known.flatMap(Seen::began).orElse(change), change);
+            var began = known.flatMap(Seen::began).orElse(change);
+            deleted.put(key, add(key, known.filter(Seen::owned).isPresent(), began, change));
+            if (ObjectRules.resource(key).equals("services")) {
+                hide(new ObjectKey("", "endpoints", key.namespace(), key.name()));
+            }
         }
     }
 
-    private Incident add(ObjectKey key, KeyEvent began, KeyEvent change) {
-        var group =
-                isContainer(key)
-                        ? key.name()
-                        : !key.group().isEmpty() && open.containsKey(key.qualifiedResource())
-                                ? key.qualifiedResource()
-                                : key.namespace();
+    /// Counts the last deletion of an object as routine after all.
+    private void hide(ObjectKey key) {
+        if (deleted.remove(key) instanceof Incident incident && incident.objects.remove(key)) {
+            routine++;
+        }
+    }
+
+    private static boolean isOpen(@Nullable Incident incident, KeyEvent change) {
+        return incident != null
+                && (incident.terminating
+                        || (!incident.objects.isEmpty()
+                                && !incident.until.plus(PAUSE_MAX).isBefore(change.notBefore())));
+    }
+
+    private Incident add(ObjectKey key, boolean owned, KeyEvent began, KeyEvent change) {
+        var dependents = "dependents in " + key.namespace();
+        var group = ObjectRules.isContainer(key) ? key.name() : key.namespace();
+        if (!key.group().isEmpty()
+                && open.get(key.qualifiedResource()) instanceof Incident definition) {
+            group = key.qualifiedResource();
+            open.put(dependents, definition);
+        } else if (owned && !ObjectRules.isContainer(key) && isOpen(open.get(dependents), began)) {
+            group = dependents;
+        }
         var incident = group.isEmpty() ? null : open.get(group);
-        if (incident == null
-                || (!incident.terminating
-                        && incident.until.plus(PAUSE_MAX).isBefore(began.notBefore()))) {
+        if (incident == null || !isOpen(incident, began)) {
             incident = new Incident(began);
             incidents.add(incident);
             open.put(group, incident);
         }
-        if (!(isContainer(key) && incident.terminating)) {
+        if (!(ObjectRules.isContainer(key) && incident.terminating)) {
             incident.objects.add(key);
         }
         incident.first = began.revision() < incident.first.revision() ? began : incident.first;
         incident.until = change.notAfter();
         return incident;
-    }
-
-    /// Returns whether deleting the object deletes the objects in it, or of its kind.
-    private static boolean isContainer(ObjectKey key) {
-        return ObjectRules.resource(key).matches("namespaces|customresourcedefinitions");
     }
 
     private static boolean isNamespace(ObjectKey key) {

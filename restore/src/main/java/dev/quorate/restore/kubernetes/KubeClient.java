@@ -96,11 +96,16 @@ public final class KubeClient implements AutoCloseable {
         return send(request(path));
     }
 
-    Response create(String collection, JsonNode object, boolean dryRun)
+    /// @param strict whether an unknown field is an error instead of a warning
+    Response create(String collection, JsonNode object, boolean dryRun, boolean strict)
             throws InterruptedException {
         written |= !dryRun;
         return send(
-                request(collection + (dryRun ? "?dryRun=All" : ""))
+                request(
+                                collection
+                                        + "?fieldValidation="
+                                        + (strict ? "Strict" : "Warn")
+                                        + (dryRun ? "&dryRun=All" : ""))
                         .header("Content-Type", "application/json")
                         .POST(HttpRequest.BodyPublishers.ofString(object.toString())));
     }

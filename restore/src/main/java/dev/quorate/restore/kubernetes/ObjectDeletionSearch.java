@@ -10,7 +10,6 @@ import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
-import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 
 import java.io.IOException;
@@ -49,7 +48,7 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
             read(
                     HistoryQuery.of(KeyScope.all()).deletions().times(since, Instant.MAX),
                     change ->
-                            ObjectKey.parse(change.key())
+                            decoder.key(change.key())
                                     .filter(selection::names)
                                     .ifPresent(_ -> keys.add(change.key())),
                     _ -> {});

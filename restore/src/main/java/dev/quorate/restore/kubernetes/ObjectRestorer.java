@@ -7,7 +7,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
-import dev.quorate.restore.kubernetes.ObjectSelection.Entry;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -19,9 +18,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 
 /// Re-creates backed-up objects through the API server. Existing objects are left as they are.
 ///
@@ -29,63 +29,24 @@ import java.util.Optional;
 /// would let a StatefulSet or an operator create an empty claim or a new password in the meantime.
 public final class ObjectRestorer {
     /// Marks an object that still lacks its owner references, so that a second run adds them.
-    private static final String OWNERS_PENDING = "quorate.dev/owners-pending";
+    static final String OWNERS_PENDING = "quorate.dev/owners-pending";
 
     private static final Duration DEFINITION_TIMEOUT = Duration.ofSeconds(20);
+    private static final int ALLOCATIONS_MAX = 200;
     private static final JsonMapper JSON = new JsonMapper();
 
     private final KubeClient api;
-    private final List<Step> steps = new ArrayList<>();
-    private final Map<String, JsonNode> discovery = new HashMap<>();
+    private final List<ObjectStep> steps = new ArrayList<>();
+    private final Set<String> remedies = new LinkedHashSet<>();
+
+    /// The definitions that are to be created.
+    private final Map<ObjectKey, ObjectStep> definitions = new HashMap<>();
+
+    private ApiDiscovery discovery;
 
     private ObjectRestorer(KubeClient api) {
         this.api = api;
-    }
-
-    /// The state of one object during the restore.
-    private static final class Step {
-        final Entry entry;
-        final ObjectKey key;
-        final ObjectNode body;
-        final List<String> warnings = new ArrayList<>();
-        Action action = Action.CREATE;
-        String detail = "";
-        boolean ownersPending;
-        JsonNode liveOwners = JSON.missingNode();
-
-        /// The volume to bind a claim to, as it was when the plan was made.
-        Optional<JsonNode> volume = Optional.empty();
-
-        Step(Entry entry) {
-            this.entry = entry;
-            this.key = entry.key();
-            this.body =
-                    entry.object()
-                            .map(stored -> ObjectRules.stripped(key, stored.json()))
-                            .orElseGet(JSON::createObjectNode);
-        }
-
-        boolean is(String resource) {
-            return ObjectRules.resource(key).equals(resource);
-        }
-
-        boolean isDefaultAccount() {
-            return is("serviceaccounts") && key.name().equals("default");
-        }
-
-        boolean isReplacedBy(JsonNode live) {
-            return !live.at("/metadata/uid").equals(entry.at("/metadata/uid"));
-        }
-
-        String path(String name) {
-            return KubeClient.path(
-                    body.path("apiVersion").asString("v1"), key.namespace(), key.resource(), name);
-        }
-
-        void set(Action result, String reason) {
-            action = result;
-            detail = reason;
-        }
+        this.discovery = new ApiDiscovery(api);
     }
 
     /// @throws OperatorException [Failure#REFUSED] if the selection's namespace is terminating
@@ -112,12 +73,15 @@ public final class ObjectRestorer {
             throws InterruptedException {
         var restorer = new ObjectRestorer(api);
         for (var entry : contents.entries()) {
-            var step = new Step(entry);
+            var step = new ObjectStep(entry);
             restorer.plan(step, selection.names(step.key));
             restorer.steps.add(step);
+            if (step.is("customresourcedefinitions") && step.action == Action.CREATE) {
+                restorer.definitions.put(step.key, step);
+            }
         }
         for (var entry : contents.unreadable()) {
-            var step = new Step(entry);
+            var step = new ObjectStep(entry);
             if (!api.get(step.path(step.key.name())).ok()) {
                 step.set(Action.FAILED, "cannot check its owner: " + entry.problem());
                 restorer.steps.add(step);
@@ -126,7 +90,7 @@ public final class ObjectRestorer {
         return restorer;
     }
 
-    private void plan(Step step, boolean named) throws InterruptedException {
+    private void plan(ObjectStep step, boolean named) throws InterruptedException {
         if (step.entry.object().isEmpty()) {
             step.set(Action.FAILED, step.entry.problem());
             return;
@@ -147,19 +111,32 @@ public final class ObjectRestorer {
             step.set(Action.SKIPPED, "finished");
             return;
         }
-        if (!named
-                && (ObjectRules.isControlled(step.key, stored.json()) || followsSelector(step))) {
+        if (!named && (isLeftToController(step, stored.json()) || followsSelector(step))) {
             step.set(Action.SKIPPED, "managed by a controller");
             return;
         }
+        var convertible = chooseVersion(step);
         var live = api.get(step.path(step.key.name()));
-        if (live.ok() && !isGeneratedAccount(step, live.body())) {
-            exists(step, live.body());
+        if (live.ok() && !step.isGeneratedAccount(live.body())) {
+            step.exists(api, live.body());
             return;
         }
         if (!live.ok() && !live.notFound()) {
             step.set(Action.FAILED, "cannot check whether it exists: " + live.message());
             return;
+        }
+        if (step.changesVersion()) {
+            var old = step.entry.at("/apiVersion").asString("");
+            if (!convertible) {
+                step.set(
+                        Action.FAILED,
+                        "stored as %s, which is no longer served, and may need conversion; serve that version again, or convert the output of kube get"
+                                .formatted(old));
+                return;
+            }
+            step.detail =
+                    "as %s, because %s is no longer served"
+                            .formatted(step.body.path("apiVersion").asString(""), old);
         }
         if (terminating) {
             step.warnings.add("was already terminating at this point");
@@ -173,50 +150,62 @@ public final class ObjectRestorer {
             step.body.withObject("/metadata/annotations").put(OWNERS_PENDING, "true");
         }
         if (step.is("persistentvolumeclaims")) {
-            planVolume(step);
+            step.planVolume(api);
         }
     }
 
-    /// Fails if a controller has replaced a deleted claim or Secret with one that lacks the data.
-    private void exists(Step step, JsonNode live) throws InterruptedException {
-        var volume = step.body.at("/spec/volumeName").asString("");
-        step.set(Action.EXISTS, "");
-        step.ownersPending = live.at("/metadata/annotations").has(OWNERS_PENDING);
-        step.liveOwners = live.at("/metadata/ownerReferences");
-        if (ObjectRules.deletionRequested(live).isPresent()) {
-            step.set(Action.FAILED, "still terminating; retry when the object is gone");
-        } else if (step.is("persistentvolumeclaims")
-                && !volume.isEmpty()
-                && !volume.equals(live.at("/spec/volumeName").asString(""))
-                && !api.get(KubeClient.path("v1", "", "persistentvolumes", volume)).notFound()) {
-            step.set(
-                    Action.FAILED,
-                    "a new claim has this name, and is not bound to the old volume " + volume);
-        } else if (step.is("secrets")
-                && step.isReplacedBy(live)
-                && step.body
-                        .path("data")
-                        .propertyStream()
-                        .anyMatch(data ->
-                                !data.getValue().equals(live.path("data").path(data.getKey())))) {
-            step.set(
-                    Action.FAILED,
-                    "a new Secret has this name, and its data differs from the backup");
-        }
+    /// A controller that survived the deletion has had its chance to create the object again.
+    private boolean isLeftToController(ObjectStep step, JsonNode stored)
+            throws InterruptedException {
+        var controller = ObjectRules.controller(step.key, stored);
+        return controller.isPresent()
+                && (ObjectRules.isReplica(step.key)
+                        || discovery
+                                .liveOwner(controller.get(), step.key.namespace())
+                                .filter(live ->
+                                        live.path("uid").equals(controller.get().path("uid")))
+                                .isEmpty());
     }
 
-    /// Returns whether Kubernetes has replaced the `default` account with an empty one, which no
-    /// client has changed since.
-    private static boolean isGeneratedAccount(Step step, JsonNode live) {
-        return step.isDefaultAccount()
-                && step.isReplacedBy(live)
-                && live.at("/metadata/managedFields").isEmpty()
-                && !ObjectRules.stripped(step.key, (ObjectNode) live).equals(step.body);
+    /// Moves the object to a version that is served.
+    ///
+    /// @return false if the content may mean something else in that version
+    private boolean chooseVersion(ObjectStep step) throws InterruptedException {
+        var planned = definitions.get(ObjectRules.definition(step.key));
+        if (planned == null) {
+            discovery
+                    .served(step.body)
+                    .ifPresent(kind -> step.body.put("apiVersion", kind.apiVersion()));
+        } else {
+            var served =
+                    planned.body
+                            .at("/spec/versions")
+                            .valueStream()
+                            .filter(version -> version.path("served").asBoolean(false))
+                            .map(version ->
+                                    step.key.group() + "/" + version.path("name").asString(""))
+                            .toList();
+            if (!served.isEmpty() && !served.contains(step.body.path("apiVersion").asString(""))) {
+                step.body.put("apiVersion", served.getLast());
+            }
+        }
+        if (!step.changesVersion() || step.key.group().isEmpty()) {
+            // An empty selector selects no Pod in policy/v1beta1, and all Pods in policy/v1.
+            return !step.is("poddisruptionbudgets") || !step.body.at("/spec/selector").isEmpty();
+        }
+        var path =
+                KubeClient.path(
+                        "apiextensions.k8s.io/v1",
+                        "",
+                        "customresourcedefinitions",
+                        step.key.qualifiedResource());
+        var definition = planned == null ? api.get(path).body() : planned.body;
+        return definition.at("/spec/conversion/strategy").asString("").equals("None");
     }
 
     /// Endpoints have no owner reference. They are written by hand only if the Service has no
     /// selector.
-    private boolean followsSelector(Step step) {
+    private boolean followsSelector(ObjectStep step) {
         return step.is("endpoints")
                 && steps.stream()
                         .anyMatch(other ->
@@ -225,47 +214,15 @@ public final class ObjectRestorer {
                                         && !other.entry.at("/spec/selector").isEmpty());
     }
 
-    private void planVolume(Step claim) throws InterruptedException {
-        var name = claim.body.at("/spec/volumeName").asString("");
-        if (name.isEmpty()) {
-            return;
-        }
-        var volume = api.get(KubeClient.path("v1", "", "persistentvolumes", name));
-        var bound = volume.body().at("/spec/claimRef");
-        var ours =
-                bound.isMissingNode()
-                        || (bound.path("namespace").asString("").equals(claim.key.namespace())
-                                && bound.path("name").asString("").equals(claim.key.name()));
-        if (!volume.ok() && !volume.notFound()) {
-            claim.set(
-                    Action.FAILED, "cannot check volume %s: %s".formatted(name, volume.message()));
-        } else if (volume.ok() && ours && ObjectRules.deletionRequested(volume.body()).isEmpty()) {
-            claim.volume = Optional.of(volume.body());
-            claim.detail = "binds to volume " + name;
-            if (volume.body()
-                    .at("/spec/persistentVolumeReclaimPolicy")
-                    .asString("")
-                    .equals("Delete")) {
-                claim.warnings.add(
-                        "volume %s has reclaim policy Delete, so its data may already be gone"
-                                .formatted(name));
-            }
-        } else {
-            ObjectRules.remove(claim.body, "/spec", "volumeName");
-            claim.warnings.add(
-                    "starts empty: volume %s %s"
-                            .formatted(
-                                    name,
-                                    volume.ok() && !ours
-                                            ? "belongs to another claim"
-                                            : "was deleted"));
-        }
-    }
-
     public List<ObjectOutcome> outcomes() {
         return steps.stream()
                 .map(step -> ObjectOutcome.of(step.key, step.action, step.detail, step.warnings))
                 .toList();
+    }
+
+    /// Returns the commands that remove the causes of failures.
+    public List<String> remedies() {
+        return List.copyOf(remedies);
     }
 
     /// Returns whether [#apply] would change the cluster.
@@ -293,7 +250,7 @@ public final class ObjectRestorer {
                     && !absent.contains(
                             "serviceaccounts/"
                                     + step.body.at("/spec/serviceAccountName").asString(""))) {
-                step.set(Action.FAILED, response.message());
+                step.set(Action.FAILED, explain(step, response.message()));
             }
             absent.add(step.key.resource() + "/" + step.key.name());
         }
@@ -302,49 +259,29 @@ public final class ObjectRestorer {
     /// Creates the objects. An object that the server rejects does not stop the others.
     public void apply() throws IOException, InterruptedException {
         for (var step : steps) {
-            if (step.action == Action.CREATE && releaseVolume(step)) {
+            if (step.action == Action.CREATE && step.releaseVolume(api)) {
                 create(step);
             }
         }
+        // The new definitions have added kinds.
+        discovery = new ApiDiscovery(api);
         for (var step : steps) {
             if (step.ownersPending) {
                 addOwners(step);
             }
+            if (step.action == Action.CREATED) {
+                checkPods(step);
+            }
         }
     }
 
-    /// Reserves a released volume for the claim's name instead of its old UID.
-    private boolean releaseVolume(Step claim) throws InterruptedException {
-        if (claim.volume.isEmpty()) {
-            return true;
-        }
-        var metadata = claim.volume.get().path("metadata");
-        var patch = JSON.createObjectNode();
-        // Fails if the volume has changed since the plan, because another claim may have taken it.
-        patch.putObject("metadata").set("resourceVersion", metadata.path("resourceVersion"));
-        patch.withObject("/spec/claimRef")
-                .put("namespace", claim.key.namespace())
-                .put("name", claim.key.name())
-                .putNull("uid")
-                .putNull("resourceVersion");
-        var response =
-                api.patch(
-                        KubeClient.path(
-                                "v1", "", "persistentvolumes", metadata.path("name").asString()),
-                        patch);
-        if (!response.ok()) {
-            claim.set(Action.FAILED, "cannot bind the volume: " + response.message());
-        }
-        return response.ok();
-    }
-
-    private void create(Step step) throws IOException, InterruptedException {
+    private void create(ObjectStep step) throws IOException, InterruptedException {
         var response = post(step, false);
         // The server takes a few seconds to serve the kind of a new definition.
         var deadline = Instant.now().plus(DEFINITION_TIMEOUT);
         var defined =
-                steps.getFirst().is("customresourcedefinitions")
-                        && steps.getFirst().action == Action.CREATED;
+                definitions.get(ObjectRules.definition(step.key)) instanceof ObjectStep definition
+                        && definition.action == Action.CREATED;
         while (defined
                 && response.notFound()
                 && !response.body().at("/details/kind").asString("").equals("namespaces")
@@ -365,22 +302,61 @@ public final class ObjectRestorer {
                     "was created by another client during the restore, and may differ from the"
                             + " backup");
         } else {
-            step.set(Action.FAILED, response.message());
+            step.set(Action.FAILED, explain(step, response.message()));
         }
     }
 
-    private KubeClient.Response post(Step step, boolean dryRun) throws InterruptedException {
-        var response = api.create(step.path(""), step.body, dryRun);
-        // Kubelets and load balancers may depend on the old addresses, so those are tried first.
-        if (step.is("services") && response.message().contains("spec.clusterIP")) {
-            ObjectRules.remove(step.body, "/spec", "clusterIP", "clusterIPs");
-            step.warnings.add("gets a new cluster IP: " + response.message());
-            response = api.create(step.path(""), step.body, dryRun);
+    /// Names the configuration of a webhook that has rejected the object.
+    private String explain(ObjectStep step, String error) throws InterruptedException {
+        if (!(FailedWebhook.find(api, error).orElse(null) instanceof FailedWebhook webhook)) {
+            return error;
         }
-        if (step.is("services") && response.message().contains("nodePort")) {
-            step.body.at("/spec/ports").forEach(port -> ObjectRules.remove(port, "", "nodePort"));
-            step.warnings.add("gets new node ports: " + response.message());
-            response = api.create(step.path(""), step.body, dryRun);
+        if (!webhook.namespace()
+                        .equals(step.is("namespaces") ? step.key.name() : step.key.namespace())
+                || webhook.namespace().isEmpty()) {
+            return "a webhook of %s is unavailable: %s".formatted(webhook.configuration(), error);
+        }
+        remedies.add(webhook.remedy());
+        return "a webhook of %s rejects its own server, which runs in namespace %s: %s"
+                .formatted(webhook.configuration(), webhook.namespace(), error);
+    }
+
+    /// A webhook that checks only Pods admits its own Deployment, whose Pods then never start.
+    private void checkPods(ObjectStep step) throws InterruptedException {
+        if (step.key.group().isEmpty()
+                && step.body.at("/spec/template") instanceof ObjectNode template) {
+            var pod = template.deepCopy().put("apiVersion", "v1").put("kind", "Pod");
+            pod.withObject("/metadata").put("generateName", "quorate-");
+            var error =
+                    api.create(
+                                    KubeClient.path("v1", step.key.namespace(), "pods", ""),
+                                    pod,
+                                    true,
+                                    false)
+                            .message();
+            var explained = explain(step, error);
+            if (!explained.equals(error)) {
+                step.set(Action.FAILED, "created, but its Pods are not admitted: " + explained);
+            }
+        }
+    }
+
+    private KubeClient.Response post(ObjectStep step, boolean dryRun) throws InterruptedException {
+        // A built-in kind needs no conversion if the served version has all of the object's fields.
+        var strict = step.changesVersion() && step.key.group().isEmpty();
+        var response = api.create(step.path(""), step.body, dryRun, strict);
+        // Kubelets and load balancers may depend on the old addresses, so those are tried first.
+        for (int i = 0; step.is("services") && !response.ok() && i < ALLOCATIONS_MAX; i++) {
+            var released = ObjectRules.release(step.body, response.message(), i);
+            if (released.isEmpty()) {
+                break;
+            }
+            var warning = "gets a new %s: ".formatted(released.get());
+            if (!warning.contains("cluster IP")
+                    || step.warnings.stream().noneMatch(each -> each.startsWith(warning))) {
+                step.warnings.add(warning + response.message());
+            }
+            response = api.create(step.path(""), step.body, dryRun, strict);
         }
         response.warnings().stream()
                 .filter(warning -> warning.startsWith("unknown field"))
@@ -388,14 +364,14 @@ public final class ObjectRestorer {
         return response;
     }
 
-    private void addOwners(Step step) throws InterruptedException {
+    private void addOwners(ObjectStep step) throws InterruptedException {
         var patch = JSON.createObjectNode();
         var owners = patch.putObject("metadata").putArray("ownerReferences");
         var references = step.entry.at("/metadata/ownerReferences");
         for (var reference : references) {
-            var uid = liveUid(reference, step.key.namespace());
-            if (uid.isPresent()) {
-                owners.add(((ObjectNode) reference).deepCopy().put("uid", uid.get()));
+            var owner = discovery.liveOwner(reference, step.key.namespace());
+            if (owner.isPresent()) {
+                owners.add(owner.get());
             } else {
                 // The garbage collector would delete an object whose owner does not exist.
                 step.warnings.add(
@@ -417,32 +393,5 @@ public final class ObjectRestorer {
         if (!response.ok()) {
             step.set(Action.FAILED, "created, but cannot set its owners: " + response.message());
         }
-    }
-
-    private Optional<String> liveUid(JsonNode reference, String namespace)
-            throws InterruptedException {
-        var version = reference.path("apiVersion").asString("");
-        if (!discovery.containsKey(version)) {
-            discovery.put(version, api.get(KubeClient.path(version, "", "", "")).body());
-        }
-        for (var resource : discovery.getOrDefault(version, JSON.missingNode()).path("resources")) {
-            var plural = resource.path("name").asString("");
-            if (resource.path("kind").equals(reference.path("kind")) && !plural.contains("/")) {
-                var owner =
-                        api.get(
-                                        KubeClient.path(
-                                                version,
-                                                resource.path("namespaced").asBoolean(false)
-                                                        ? namespace
-                                                        : "",
-                                                plural,
-                                                reference.path("name").asString("")))
-                                .body();
-                return owner.at("/metadata/uid")
-                        .stringValueOpt()
-                        .filter(_ -> ObjectRules.deletionRequested(owner).isEmpty());
-            }
-        }
-        return Optional.empty();
     }
 }

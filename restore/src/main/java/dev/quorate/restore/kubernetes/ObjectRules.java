@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Decides which objects to re-create, in which order, and without which fields.
@@ -19,7 +20,6 @@ public final class ObjectRules {
             Set.of(
                     "events",
                     "leases",
-                    "nodes",
                     "csinodes",
                     "volumeattachments",
                     "csistoragecapacities",
@@ -27,6 +27,10 @@ public final class ObjectRules {
                     "ciliumendpoints.cilium.io",
                     "ciliumidentities.cilium.io",
                     "certificatesigningrequests");
+
+    /// Kinds whose controllers replace their objects as needed, usually under another name.
+    private static final Set<String> REPLICAS =
+            Set.of("pods", "replicasets", "controllerrevisions", "jobs", "endpointslices");
 
     /// A controller would re-create these with other contents, or not at all.
     private static final Set<String> DATA =
@@ -59,6 +63,8 @@ public final class ObjectRules {
                     "cronjobs",
                     "resourcequotas");
 
+    private static final Pattern NODE_PORT = Pattern.compile("\\.nodePort: Invalid value: (\\d+)");
+
     private ObjectRules() {}
 
     /// Returns the resource of a built-in kind, and otherwise a name that no built-in kind has.
@@ -70,6 +76,32 @@ public final class ObjectRules {
 
     static int rank(ObjectKey key) {
         return ORDER.indexOf(ORDER.contains(resource(key)) ? resource(key) : "*");
+    }
+
+    /// Returns whether other objects may need this one, so that it precedes even those that it
+    /// owns.
+    static boolean isPrerequisite(ObjectKey key) {
+        return rank(key) < ORDER.indexOf("*");
+    }
+
+    /// Returns whether deleting the object deletes the objects in it, or of its kind.
+    static boolean isContainer(ObjectKey key) {
+        return resource(key).matches("namespaces|customresourcedefinitions");
+    }
+
+    static ObjectKey definition(ObjectKey key) {
+        return new ObjectKey(
+                "apiextensions.k8s.io", "customresourcedefinitions", "", key.qualifiedResource());
+    }
+
+    /// Returns the Service with which Endpoints are deleted, although they have no owner reference.
+    static Optional<ObjectKey> service(ObjectKey key) {
+        return Optional.of(new ObjectKey("", "services", key.namespace(), key.name()))
+                .filter(_ -> resource(key).equals("endpoints"));
+    }
+
+    static boolean isReplica(ObjectKey key) {
+        return REPLICAS.contains(resource(key));
     }
 
     static boolean isTransient(ObjectKey key) {
@@ -98,13 +130,13 @@ public final class ObjectRules {
         };
     }
 
-    /// Returns whether a controller creates the object again.
-    static boolean isControlled(ObjectKey key, JsonNode object) {
-        var controlled =
-                object.at("/metadata/ownerReferences")
-                        .valueStream()
-                        .anyMatch(owner -> owner.path("controller").asBoolean(false));
-        return controlled && !DATA.contains(resource(key));
+    /// Returns the reference to the controller that is expected to create the object again.
+    static Optional<JsonNode> controller(ObjectKey key, JsonNode object) {
+        return object.at("/metadata/ownerReferences")
+                .valueStream()
+                .filter(owner ->
+                        owner.path("controller").asBoolean(false) && !DATA.contains(resource(key)))
+                .findFirst();
     }
 
     /// Returns when the deletion of an object was requested; empty if it is not terminating.
@@ -131,7 +163,6 @@ public final class ObjectRules {
             finalizers.removeIf(name -> name.asString("").matches("orphan|foregroundDeletion"));
         }
         switch (resource(key)) {
-            case "services" -> remove(object, "/spec", "healthCheckNodePort");
             case "pods" -> remove(object, "/spec", "nodeName", "priority", "ephemeralContainers");
             case "secrets" -> {
                 // A token is valid only for the UID of its service account.
@@ -147,6 +178,41 @@ public final class ObjectRules {
             default -> {}
         }
         return object;
+    }
+
+    /// Removes from a Service only the address or port that the API server has refused.
+    ///
+    /// @param attempt how often the Service has been refused before
+    /// @return what was removed; empty if the error has another cause
+    static Optional<String> release(ObjectNode service, String error, int attempt) {
+        var spec = service.path("spec");
+        var port = NODE_PORT.matcher(error);
+        if (error.matches("(?is).*healthCheck ?NodePort.*") && spec.has("healthCheckNodePort")) {
+            remove(spec, "", "healthCheckNodePort");
+            return Optional.of("health check port");
+        } else if (port.find()) {
+            // TCP and UDP may share a port.
+            spec.path("ports")
+                    .valueStream()
+                    .filter(each -> each.path("nodePort").asString("").equals(port.group(1)))
+                    .forEach(each -> remove(each, "", "nodePort"));
+            return Optional.of("node port");
+        } else if (!error.contains("spec.clusterIP")
+                || !(spec.path("clusterIPs") instanceof ArrayNode addresses)) {
+            return Optional.empty();
+        } else if (addresses.size() == 2
+                && error.contains("IP " + addresses.path(1).asString("") + ": ")) {
+            addresses.remove(1);
+            return Optional.of("second cluster IP");
+        } else if (addresses.size() == 2 && error.contains("already allocated")) {
+            // The second address can only be requested together with a first one.
+            var other = addresses.path(0).asString("").replaceFirst("\\w*$", "" + (254 - attempt));
+            addresses.set(0, other);
+            service.withObject("/spec").put("clusterIP", other);
+        } else {
+            remove(spec, "", "clusterIP", "clusterIPs");
+        }
+        return Optional.of("cluster IP");
     }
 
     /// Removes the metadata and the generated fields that are valid only for the stored object.

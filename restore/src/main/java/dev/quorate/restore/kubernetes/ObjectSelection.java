@@ -13,13 +13,21 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/// Selects one object and everything that is deleted with it: the contents of a namespace, the
-/// custom resources of a definition, or the objects that it owns.
+/// Selects one object and everything that is deleted with it, directly or not: the contents of a
+/// namespace, the custom resources of a definition, and the objects that an object owns.
 ///
 /// @param kind a kind or a resource, optionally followed by `.GROUP`
 /// @param namespace empty for a cluster-scoped object
@@ -33,19 +41,26 @@ public record ObjectSelection(String kind, String namespace, String name) {
                     .orElse(MissingNode.getInstance());
         }
 
-        /// Endpoints are deleted with their Service, although they have no owner reference.
-        private boolean owns(Entry other) {
-            return other.at("/metadata/ownerReferences")
-                            .findValues("uid")
-                            .contains(at("/metadata/uid"))
-                    || (key.qualifiedResource().equals("services")
-                            && other.key.equals(
-                                    new ObjectKey("", "endpoints", key.namespace(), key.name())));
+        private List<String> owners() {
+            return at("/metadata/ownerReferences").findValuesAsString("uid");
+        }
+
+        /// Returns the UIDs and keys of the objects whose deletion also deletes this object.
+        private List<Object> parents() {
+            var parents = new ArrayList<Object>(owners());
+            parents.add(new ObjectKey("", "namespaces", "", key.namespace()));
+            parents.add(ObjectRules.definition(key));
+            ObjectRules.service(key).ifPresent(parents::add);
+            return parents;
+        }
+
+        private String uid() {
+            return at("/metadata/uid").asString("");
         }
     }
 
     /// @param entries in the order of creation
-    /// @param unreadable other objects of the namespace, which the named object may own
+    /// @param unreadable other objects, which a selected object may own
     /// @param clusterUid the UID of `kube-system` in the backup
     public record Contents(
             List<Entry> entries, List<Entry> unreadable, Optional<String> clusterUid) {}
@@ -80,42 +95,90 @@ public record ObjectSelection(String kind, String namespace, String name) {
     /// Reads the selected objects. Returns no entries if the named object does not exist.
     public Contents read(BackupKeys keys, ObjectDecoder decoder)
             throws IOException, InterruptedException {
-        var selected = new ArrayList<Entry>();
-        var neighbors = new ArrayList<Entry>();
-        var system = new ArrayList<Entry>();
-        var inside = targetNamespace();
-        var definition =
-                names(new ObjectKey("apiextensions.k8s.io", "customresourcedefinitions", "", name));
-        keys.forEach(stored ->
-                ObjectKey.parse(stored.key())
-                        .ifPresent(key -> {
-                            if (key.equals(new ObjectKey("", "namespaces", "", "kube-system"))) {
-                                system.add(decode(key, stored, decoder));
-                            }
-                            if (names(key)
-                                    || (definition && key.qualifiedResource().equals(name))) {
-                                selected.add(decode(key, stored, decoder));
-                            } else if (!inside.isEmpty()
-                                    && key.namespace().equals(inside)
-                                    && !ObjectRules.isTransient(key)) {
-                                (namespace.isEmpty() ? selected : neighbors)
-                                        .add(decode(key, stored, decoder));
-                            }
-                        }));
-        for (int i = 0; i < selected.size(); i++) {
-            var owned = neighbors.stream().filter(selected.get(i)::owns).toList();
-            neighbors.removeAll(owned);
-            selected.addAll(owned);
+        // Only the keys and UIDs of other objects are held in memory, so the backup is read twice.
+        var dependents = new HashMap<Object, List<ObjectKey>>();
+        var uids = new HashMap<ObjectKey, String>();
+        var unreadable = new ArrayList<Entry>();
+        var pending = new ArrayDeque<ObjectKey>();
+        forEach(
+                keys,
+                decoder,
+                key -> !ObjectRules.isTransient(key) || names(key),
+                entry -> {
+                    uids.put(entry.key(), entry.uid());
+                    entry.parents()
+                            .forEach(parent ->
+                                    dependents
+                                            .computeIfAbsent(parent, _ -> new ArrayList<>())
+                                            .add(entry.key()));
+                    if (entry.object().isEmpty()) {
+                        unreadable.add(entry);
+                    }
+                    if (names(entry.key())) {
+                        pending.add(entry.key());
+                    }
+                });
+        var selected = new HashSet<ObjectKey>();
+        while (!pending.isEmpty()) {
+            var key = pending.remove();
+            if (selected.add(key)) {
+                pending.addAll(dependents.getOrDefault(key, List.of()));
+                pending.addAll(dependents.getOrDefault(uids.get(key), List.of()));
+            }
         }
-        selected.sort(
+        var entries = new ArrayList<Entry>();
+        forEach(keys, decoder, selected::contains, entries::add);
+        // A cluster-scoped object can own objects in any namespace.
+        var scopes =
+                selected.stream()
+                        .filter(key -> !ObjectRules.isContainer(key))
+                        .map(ObjectKey::namespace)
+                        .collect(Collectors.toSet());
+        unreadable.removeIf(entry ->
+                selected.contains(entry.key())
+                        || !(scopes.contains("") || scopes.contains(entry.key().namespace())));
+        return new Contents(
+                ordered(entries),
+                unreadable,
+                Optional.ofNullable(uids.get(new ObjectKey("", "namespaces", "", "kube-system")))
+                        .filter(uid -> !uid.isEmpty()));
+    }
+
+    /// Orders by kind, and moves objects before an owner whose controller might replace them.
+    private static List<Entry> ordered(List<Entry> entries) {
+        entries.sort(
                 Comparator.comparingInt((Entry entry) -> ObjectRules.rank(entry.key()))
                         .thenComparing(entry -> entry.key().text()));
-        return new Contents(
-                selected,
-                neighbors.stream().filter(entry -> entry.object().isEmpty()).toList(),
-                system.stream()
-                        .findFirst()
-                        .flatMap(entry -> entry.at("/metadata/uid").stringValueOpt()));
+        var owned = new HashMap<String, List<Entry>>();
+        entries.forEach(entry ->
+                entry.owners()
+                        .forEach(uid ->
+                                owned.computeIfAbsent(uid, _ -> new ArrayList<>()).add(entry)));
+        var ordered = new LinkedHashMap<ObjectKey, Entry>();
+        entries.forEach(entry -> add(entry, owned, ordered));
+        return List.copyOf(ordered.values());
+    }
+
+    private static void add(
+            Entry entry, Map<String, List<Entry>> owned, Map<ObjectKey, Entry> ordered) {
+        // Removing the list ends a cycle of owners.
+        var first = owned.remove(entry.uid());
+        if (first != null && !ObjectRules.isPrerequisite(entry.key())) {
+            first.forEach(each -> add(each, owned, ordered));
+        }
+        ordered.putIfAbsent(entry.key(), entry);
+    }
+
+    private static void forEach(
+            BackupKeys keys,
+            ObjectDecoder decoder,
+            Predicate<ObjectKey> filter,
+            Consumer<Entry> visitor)
+            throws IOException, InterruptedException {
+        keys.forEach(stored ->
+                decoder.key(stored.key())
+                        .filter(filter)
+                        .ifPresent(key -> visitor.accept(decode(key, stored, decoder))));
     }
 
     private static Entry decode(ObjectKey key, BackupKey stored, ObjectDecoder decoder) {

@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 
@@ -21,6 +22,8 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
@@ -60,6 +63,9 @@ public final class SshConnection {
     private static final int SSH_FAILED = 255;
     private static final int OUTPUT_BYTES_MAX = 16 << 20;
     private static final long POLL_MILLIS = 5;
+
+    /// The commands that end the shared connections that this process has used.
+    private static final Set<List<String>> SHARED = ConcurrentHashMap.newKeySet();
 
     private final SshTarget target;
     private final boolean local;
@@ -231,8 +237,29 @@ public final class SshConnection {
                         "ControlPersist=30",
                         "-o",
                         "ControlPath=" + controlPath(options)));
+        var stop = new ArrayList<>(command);
+        stop.addAll(List.of("-O", "stop", "--", target.host()));
+        SHARED.add(stop);
         command.addAll(List.of("--", target.host(), COMMAND));
         return command;
+    }
+
+    /// Ends the `ssh` processes of this process. A shared connection ends as soon as no other
+    /// command uses it.
+    public static void closeAll() throws InterruptedException {
+        ProcessHandle.current()
+                .children()
+                .filter(child -> child.info().command().orElse("").endsWith("/ssh"))
+                .forEach(ProcessHandle::destroy);
+        for (var command : SHARED) {
+            try {
+                var _ =
+                        new ExternalCommand(command, Path.of("/"), System.getenv())
+                                .run(Duration.ofSeconds(2));
+            } catch (IOException _) {
+                // The connection then ends when ControlPersist expires.
+            }
+        }
     }
 
     /// Returns a socket path that depends on everything that authenticates either side. The state

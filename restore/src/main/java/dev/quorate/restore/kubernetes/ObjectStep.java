@@ -1,0 +1,159 @@
+package dev.quorate.restore.kubernetes;
+
+import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
+import dev.quorate.restore.kubernetes.ObjectSelection.Entry;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// The state of one object during the restore.
+final class ObjectStep {
+    final Entry entry;
+    final ObjectKey key;
+    final ObjectNode body;
+    final List<String> warnings = new ArrayList<>();
+    Action action = Action.CREATE;
+    String detail = "";
+    boolean ownersPending;
+    JsonNode liveOwners = MissingNode.getInstance();
+
+    /// The volume to bind a claim to, as it was when the plan was made.
+    Optional<JsonNode> volume = Optional.empty();
+
+    ObjectStep(Entry entry) {
+        this.entry = entry;
+        this.key = entry.key();
+        this.body =
+                entry.object()
+                        .map(stored -> ObjectRules.stripped(key, stored.json()))
+                        .orElseGet(JsonNodeFactory.instance::objectNode);
+    }
+
+    boolean is(String resource) {
+        return ObjectRules.resource(key).equals(resource);
+    }
+
+    boolean isDefaultAccount() {
+        return is("serviceaccounts") && key.name().equals("default");
+    }
+
+    boolean isReplacedBy(JsonNode live) {
+        return !live.at("/metadata/uid").equals(entry.at("/metadata/uid"));
+    }
+
+    boolean changesVersion() {
+        return !body.path("apiVersion").equals(entry.at("/apiVersion"));
+    }
+
+    String path(String name) {
+        return KubeClient.path(
+                body.path("apiVersion").asString("v1"), key.namespace(), key.resource(), name);
+    }
+
+    void set(Action result, String reason) {
+        action = result;
+        detail = reason;
+    }
+
+    /// Fails if a controller has replaced a deleted claim or Secret with one that lacks the data.
+    void exists(KubeClient api, JsonNode live) throws InterruptedException {
+        var volume = body.at("/spec/volumeName").asString("");
+        set(Action.EXISTS, "");
+        ownersPending = live.at("/metadata/annotations").has(ObjectRestorer.OWNERS_PENDING);
+        liveOwners = live.at("/metadata/ownerReferences");
+        if (ObjectRules.deletionRequested(live).isPresent()) {
+            set(Action.FAILED, "still terminating; retry when the object is gone");
+        } else if (is("persistentvolumeclaims")
+                && !volume.isEmpty()
+                && !volume.equals(live.at("/spec/volumeName").asString(""))
+                && !api.get(KubeClient.path("v1", "", "persistentvolumes", volume)).notFound()) {
+            set(
+                    Action.FAILED,
+                    "a new claim has this name, and is not bound to the old volume " + volume);
+        } else if (is("secrets")
+                && isReplacedBy(live)
+                && body.path("data")
+                        .propertyStream()
+                        .anyMatch(data ->
+                                !data.getValue().equals(live.path("data").path(data.getKey())))) {
+            set(Action.FAILED, "a new Secret has this name, and its data differs from the backup");
+        }
+    }
+
+    /// Returns whether Kubernetes has replaced the `default` account with an empty one, which no
+    /// client has changed since.
+    boolean isGeneratedAccount(JsonNode live) {
+        return isDefaultAccount()
+                && isReplacedBy(live)
+                && live.at("/metadata/managedFields").isEmpty()
+                && !ObjectRules.stripped(key, (ObjectNode) live).equals(body);
+    }
+
+    void planVolume(KubeClient api) throws InterruptedException {
+        var name = body.at("/spec/volumeName").asString("");
+        if (name.isEmpty()) {
+            return;
+        }
+        var volume = api.get(KubeClient.path("v1", "", "persistentvolumes", name));
+        var bound = volume.body().at("/spec/claimRef");
+        var ours =
+                bound.isMissingNode()
+                        || (bound.path("namespace").asString("").equals(key.namespace())
+                                && bound.path("name").asString("").equals(key.name()));
+        if (!volume.ok() && !volume.notFound()) {
+            set(Action.FAILED, "cannot check volume %s: %s".formatted(name, volume.message()));
+        } else if (volume.ok() && ours && ObjectRules.deletionRequested(volume.body()).isEmpty()) {
+            this.volume = Optional.of(volume.body());
+            detail = "binds to volume " + name;
+            if (volume.body()
+                    .at("/spec/persistentVolumeReclaimPolicy")
+                    .asString("")
+                    .equals("Delete")) {
+                warnings.add(
+                        "volume %s has reclaim policy Delete, so its data may already be gone"
+                                .formatted(name));
+            }
+        } else {
+            ObjectRules.remove(body, "/spec", "volumeName");
+            warnings.add(
+                    "starts empty: volume %s %s"
+                            .formatted(
+                                    name,
+                                    volume.ok() && !ours
+                                            ? "belongs to another claim"
+                                            : "was deleted"));
+        }
+    }
+
+    /// Reserves a released volume for the claim's name instead of its old UID.
+    boolean releaseVolume(KubeClient api) throws InterruptedException {
+        if (volume.isEmpty()) {
+            return true;
+        }
+        var metadata = volume.get().path("metadata");
+        var patch = JsonNodeFactory.instance.objectNode();
+        // Fails if the volume has changed since the plan, because another claim may have taken it.
+        patch.putObject("metadata").set("resourceVersion", metadata.path("resourceVersion"));
+        patch.withObject("/spec/claimRef")
+                .put("namespace", key.namespace())
+                .put("name", key.name())
+                .putNull("uid")
+                .putNull("resourceVersion");
+        var response =
+                api.patch(
+                        KubeClient.path(
+                                "v1", "", "persistentvolumes", metadata.path("name").asString()),
+                        patch);
+        if (!response.ok()) {
+            set(Action.FAILED, "cannot bind the volume: " + response.message());
+        }
+        return response.ok();
+    }
+}
