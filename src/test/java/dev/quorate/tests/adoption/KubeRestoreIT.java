@@ -183,10 +183,10 @@ class KubeRestoreIT {
     @Tag("full")
     void nameWithALineBreakStaysOneArgumentOnTheTimeline() throws Exception {
         var name = "x\nquorate version; touch X #";
-        plane.kubectl("create", "namespace", "tenant");
-        plane.kubectl("create", "role", name, "-n", "tenant", "--verb=get", "--resource=pods");
+        plane.kubectl("create", "namespace", "hostile");
+        plane.kubectl("create", "role", name, "-n", "hostile", "--verb=get", "--resource=pods");
         var start = Instant.now();
-        delete("role", name, "-n", "tenant");
+        delete("role", name, "-n", "hostile");
         var activity =
                 new ActivityService(
                         new AppContext(quorate.environment(), InstantSource.system()),
@@ -196,16 +196,19 @@ class KubeRestoreIT {
                 await(
                         "the plan",
                         () -> activity.planBeforeDeletions("prod", start, Instant.now()),
-                        found -> found.commands().toString().contains("tenant"));
+                        found -> found.commands().toString().contains("hostile"));
 
         var commands = plan.commands().stream().map(each -> each.command()).toList();
         assertThat(commands).allSatisfy(command -> assertThat(command).hasLineCount(1));
         var command =
-                commands.stream().filter(each -> each.contains("tenant")).findFirst().orElseThrow();
+                commands.stream()
+                        .filter(each -> each.contains("hostile"))
+                        .findFirst()
+                        .orElseThrow();
         assertThat(command)
                 .contains("'roles/x\\x0aquorate\\x20version\\x3b\\x20touch\\x20X\\x20\\x23'");
         run(command.replace("'", "")).expect(0);
-        assertThat(get("tenant", "roles").at("/items/0/metadata/name").asString()).isEqualTo(name);
+        assertThat(get("hostile", "roles").at("/items/0/metadata/name").asString()).isEqualTo(name);
     }
 
     @Test
@@ -321,7 +324,7 @@ class KubeRestoreIT {
                 "{\"metadata\": {\"ownerReferences\": [{\"apiVersion\": \"v1\", \"kind\": \"Service\", \"name\": \"new\", \"uid\": %s}]}}"
                         .formatted(get("single", "service/new").at("/metadata/uid")));
         assertThat(restore("service/old", "-n", "single", "--yes").expect(0).err())
-                .contains("gets a new cluster IP", "gets new node ports");
+                .contains("gets a new cluster IP", "gets a new node port");
 
         var owned = get("single", "configmap/owned");
         assertThat(owned.at("/metadata/ownerReferences/0/uid"))
@@ -378,7 +381,11 @@ class KubeRestoreIT {
         var refused =
                 quorate.run(command.formatted("a").split(" "))
                         .expectRefusal(6, "bypasses the API server");
-        run(refused.err().substring(refused.err().indexOf("quorate kube restore")).strip())
+        run(refused.err()
+                        .substring(refused.err().indexOf("quorate kube restore"))
+                        .lines()
+                        .toList()
+                        .getFirst())
                 .expect(0);
         long tenant = prod.put("/tenant/secrets/raw/a", "k8s:enc:aescbc:v1:key1:");
         awaitArchive();

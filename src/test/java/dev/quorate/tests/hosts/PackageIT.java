@@ -234,6 +234,10 @@ class PackageIT {
                                             + " off --yes"))
                     .contains("running");
             host.succeed("test -e '/srv/100% a $b/instance.json'");
+            host.succeed(
+                    "QUORATE_HOME='/srv/100% a $b' quorate daemon install --log-format json --yes");
+            assertThat(host.succeed("cat '/srv/100% a $b/daemon.yaml'"))
+                    .isEqualTo("listen: \"off\"\nlogFormat: json");
         }
     }
 }
