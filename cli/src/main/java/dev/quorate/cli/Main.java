@@ -5,6 +5,7 @@ import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.cli.command.WaitNotice;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.DaemonLog;
 
@@ -13,21 +14,36 @@ import picocli.CommandLine.ExecutionException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /// The entry point of the `quorate` program.
 public final class Main {
+    /// Silence is normal for these commands.
+    private static final Set<String> LONG_RUNNING =
+            Set.of("quorate daemon run", "quorate ui", "quorate demo", "quorate etcdctl");
+
     private Main() {}
 
     @SuppressWarnings("SystemOut") // picocli's default writer does not report a closed pipe
     public static void main(String[] args) {
         useSimpleLogger();
         Thread.setDefaultUncaughtExceptionHandler(Main::threadFailed);
-        var out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
-        System.exit(commandLine(Environment.ofProcess(), args).setOut(out).execute(args));
+        var environment = Environment.ofProcess();
+        var notice = new WaitNotice();
+        var commandLine =
+                commandLine(environment, args)
+                        .setOut(notice.watch(System.out))
+                        .setErr(notice.watch(System.err));
+        commandLine.setExecutionStrategy(parsed -> {
+            var command = parsed.asCommandLineList().getLast();
+            if (!LONG_RUNNING.contains(command.getCommandSpec().qualifiedName())) {
+                notice.start(command.getErr(), environment.terminal());
+            }
+            return execute(parsed);
+        });
+        System.exit(commandLine.execute(args));
     }
 
     /// Reports a thread's death in one line. An `Error` also ends the process, which would

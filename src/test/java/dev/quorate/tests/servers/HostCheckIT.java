@@ -53,7 +53,7 @@ class HostCheckIT {
 
         assertThat(results(run, "FAILED")).isEmpty();
         assertThat(run.json().path("items"))
-                .hasSize(45)
+                .hasSize(48)
                 .allSatisfy(item -> {
                     assertThat(item.path("value").asString()).isNotEmpty();
                     assertThat(item.path("limit").asString()).isNotEmpty();

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 /// The last backup that this manager took of a cluster, cached locally for callers that must not
 /// wait for the store. The store remains the source of truth.
 ///
+/// @param compactedBy the time of the first backup with this compact revision
 /// @param tookMillis the time from selecting a member to uploading the manifest
 /// @param location the store address and the backup's folder
 /// @param store the identity of the store address
@@ -35,6 +36,7 @@ public record LatestBackup(
         String id,
         long revision,
         long compactRevision,
+        Optional<Instant> compactedBy,
         Instant takenAt,
         long tookMillis,
         long storedBytes,
@@ -75,6 +77,9 @@ public record LatestBackup(
                         manifest.id().toString(),
                         manifest.revision(),
                         manifest.compactRevision(),
+                        last.filter(old -> old.compactRevision() == manifest.compactRevision())
+                                .flatMap(LatestBackup::compactedBy)
+                                .or(() -> Optional.of(manifest.takenAt())),
                         manifest.takenAt(),
                         took.toMillis(),
                         manifest.stored().bytes(),
@@ -105,6 +110,7 @@ public record LatestBackup(
                 id,
                 revision,
                 compactRevision,
+                compactedBy,
                 takenAt,
                 tookMillis,
                 storedBytes,

@@ -8,6 +8,7 @@ import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 
 /// The recovery window: the revision ranges that can be restored, and the gaps between them.
@@ -49,8 +50,13 @@ public record WindowInfo(
     }
 
     static WindowInfo of(RecoveryWindow window, LogCatalog log) {
+        // Lineages are ordered by time, and the ranges within each by revision.
+        var order = window.newest().reversed().stream().map(RecoveryWindow.Range::lineage).toList();
         return new WindowInfo(
-                window.ranges().stream().map(WindowInfo::range).toList(),
+                window.ranges().stream()
+                        .sorted(Comparator.comparingInt(range -> order.indexOf(range.lineage())))
+                        .map(WindowInfo::range)
+                        .toList(),
                 window.missing().stream().map(WindowInfo::gap).toList(),
                 Unusable.of(log),
                 log.problems().isEmpty()

@@ -138,7 +138,9 @@ public record MemberService(AppContext app) {
         if (host != null) {
             MemberHosts.requireVacant(view, host, cluster.name());
         }
-        return LocalHostAllocator.withRoomFor(app, spec, view, voters + 1).withMembers(voters + 1);
+        // A cluster that is short of members, as after a quorum recovery, keeps its desired size.
+        var wanted = Math.max(voters + 1, spec.members());
+        return LocalHostAllocator.withRoomFor(app, spec, view, wanted).withMembers(wanted);
     }
 
     /// Plans promoting a learner to a voter.

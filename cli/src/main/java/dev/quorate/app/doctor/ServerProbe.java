@@ -153,6 +153,17 @@ final class ServerProbe {
                 .map(error -> error.toLowerCase(Locale.ROOT));
     }
 
+    /// Describes a connection to a peer that came from an address other than this host's.
+    Optional<String> foreignSource(ServerProbe peer) {
+        var own = named() ? peer.all("resolved:" + host.address()) : List.of(host.address());
+        return all("source:" + peer.host.address()).stream()
+                .filter(source -> own.stream().noneMatch(ip -> ServerRules.same(ip, source)))
+                .findFirst()
+                .map(source ->
+                        "%s connects to %s from %s"
+                                .formatted(host.name(), peer.host.name(), source));
+    }
+
     /// Returns the smallest offset from this machine's clock that the round trip cannot explain.
     Duration clockSkew() {
         var atLeast = Long.parseLong(one("finished")) - receivedMillis;

@@ -60,7 +60,7 @@ record ServerRules(
             if (server.listensOn(server.host().clientPort())) {
                 results.add(clientPort());
             }
-            results.add(peerPort());
+            results.addAll(List.of(peerPort(), sourceAddress()));
         }
         results.addAll(List.of(dataDirectory(), fileSystem(), space(), fsync(), clock()));
         return results;
@@ -248,6 +248,23 @@ record ServerRules(
                                         error));
     }
 
+    /// etcd rejects a peer that connects from an address that its certificate does not name
+    /// (`client/pkg/transport/listener_tls.go`, checkCertSAN).
+    private CheckResult sourceAddress() {
+        var errors = new ArrayList<String>();
+        for (var other : others) {
+            server.foreignSource(other).ifPresent(errors::add);
+            other.foreignSource(server).filter(_ -> !other.target()).ifPresent(errors::add);
+        }
+        return result(
+                "source address",
+                errors.isEmpty(),
+                errors.isEmpty() ? server.host().address() : String.join("; ", errors),
+                "the address in the spec",
+                "etcd rejects peers that connect from another address: put that address in the"
+                        + " spec, or set src in the host's route");
+    }
+
     private CheckResult dataDirectory() {
         var check = "data directory";
         var limit = "writable, no other data";
@@ -364,7 +381,7 @@ record ServerRules(
     }
 
     /// An IPv6 address has several spellings.
-    private static boolean same(String one, String other) {
+    static boolean same(String one, String other) {
         try {
             return InetAddress.ofLiteral(one).equals(InetAddress.ofLiteral(other));
         } catch (IllegalArgumentException _) {

@@ -23,9 +23,12 @@ import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementPlanner;
 import dev.quorate.manager.replace.TargetReport;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -34,6 +37,7 @@ import dev.quorate.restore.rebuild.RevisionBump;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -91,6 +95,39 @@ public final class InPlaceService implements Closeable {
             AppContext app, Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
         return new InPlaceService(InPlaceCluster.open(app, cluster, options, progress));
+    }
+
+    /// Checks the preconditions of an in-place restore on the hosts, and changes nothing on them.
+    ///
+    /// @param bytes the size of the database
+    /// @return false if the cluster has no hosts on which Quorate could restore it
+    /// @throws OperatorException with the refusal that the restore would meet
+    public static boolean check(
+            AppContext app, Cluster cluster, long bytes, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var spec = cluster.spec();
+        if (cluster.record().state() != State.ACTIVE
+                || spec.accessibleHosts().isEmpty()
+                || spec.external()
+                        .filter(external -> external.installation() != Installation.KUBEADM)
+                        .isPresent()) {
+            return false;
+        }
+        var options =
+                new Options(
+                        Optional.empty(),
+                        AgeIdentities.NONE,
+                        List.of(),
+                        false,
+                        Optional.empty(),
+                        "restore run -c %s --latest --in-place".formatted(spec.name()),
+                        caller,
+                        new Timeouts(Duration.ZERO, Duration.ZERO));
+        var opened = InPlaceCluster.open(app, cluster, options, progress);
+        for (var member : opened.layout(opened.version()).request().placements()) {
+            opened.target().requireSpace(member.host(), DiskSpaceCheck.bytesFor(bytes, 1) - bytes);
+        }
+        return true;
     }
 
     /// Returns whether starting the intact members may restore quorum without a replacement.

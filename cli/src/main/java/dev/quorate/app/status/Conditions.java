@@ -117,6 +117,7 @@ public final class Conditions {
                                             .formatted(spec.name())));
         }
         rollout(state, spec, view).ifPresent(conditions::add);
+        conditions.addAll(new RiskConditions(state, spec, view).all());
         conditions.addAll(recovery.conditions());
         // Only a restore raises the revision this far.
         if (state.record().inPlace().isPresent()

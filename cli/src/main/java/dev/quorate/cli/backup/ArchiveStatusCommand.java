@@ -28,6 +28,16 @@ import java.time.Instant;
 public final class ArchiveStatusCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (!output.format.document() && store.address(spec.commandLine()).isEmpty()) {
+            localRecords(option.name)
+                    .ifPresent(local ->
+                            field(
+                                    "Local",
+                                    local.restorable()
+                                            + local.archiveProblem()
+                                                    .map(why -> "; " + Text.printable(why))
+                                                    .orElse("")));
+        }
         try (var scope = openForReading()) {
             var status = new ArchiveService(app(), scope).status();
             terminal().print(status, output.format, this::print);

@@ -36,13 +36,17 @@ public final class BackupWindowCommand extends RepositoryCommand {
 
     private void print(WindowInfo window) {
         var table = new Table("FIRST REV", "LAST REV", "UNTIL", "SNAPSHOTS", "LINEAGE");
+        var several = window.items().stream().map(WindowInfo.Range::lineage).distinct().count() > 1;
         for (var range : window.items()) {
             table.row(
                     Long.toString(range.firstRevision()),
                     Long.toString(range.lastRevision()),
                     Text.time(range.until()),
                     Integer.toString(range.snapshots().size()),
-                    range.lineage());
+                    range.lineage()
+                            + (several && range.lineage().equals(window.items().getLast().lineage())
+                                    ? " (latest)"
+                                    : ""));
         }
         terminal().data(table, "No restorable revisions found.");
         for (var gap : window.gaps()) {

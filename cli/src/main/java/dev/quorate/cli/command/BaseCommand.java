@@ -1,9 +1,11 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.EscrowService;
+import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -75,6 +77,18 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     public final StoreAddress configuredStore(@Nullable String cluster) throws IOException {
         try (var scope = BackupScope.openForReading(app(), cluster, Optional.empty())) {
             return scope.address();
+        }
+    }
+
+    /// Returns the local records of a cluster, which a status command prints before it opens the
+    /// backup store.
+    protected final Optional<RecoveryStatus> localRecords(@Nullable String name)
+            throws IOException {
+        try (var cluster = app().open(name)) {
+            return Optional.of(RecoveryStatus.of(cluster, app().clock()));
+        } catch (OperatorException _) {
+            // The cluster may exist only in the store. Opening the store reports any other cause.
+            return Optional.empty();
         }
     }
 

@@ -239,7 +239,10 @@ public final class Terminal implements ProgressListener {
     private @Nullable String ask(String prompt) throws IOException {
         err.print(prompt);
         err.flush();
-        return environment.input().readLine();
+        var answer = environment.input().readLine();
+        // The time that the user took is not a silence of the command; see WaitNotice.
+        err.flush();
+        return answer;
     }
 
     private OperatorException unconfirmed(String problem) {

@@ -19,7 +19,7 @@ import java.io.IOException;
             "Add a voting member on a free host",
             "The member joins as a learner and is promoted when it has caught up. A cluster can"
                     + " have up to 7 voters. Exits with code 3 if the resulting number of voters is"
-                    + " even."
+                    + " even. A cluster with fewer voters than its spec gets all that are missing."
         },
         footer = {"  quorate member add -c prod", "  quorate member add h4 -c prod --dry-run"})
 public final class MemberAddCommand extends ChangeCommand {

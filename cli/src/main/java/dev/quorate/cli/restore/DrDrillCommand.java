@@ -3,7 +3,9 @@ package dev.quorate.cli.restore;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.restore.DrillResult;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.cli.command.AfterOutputException;
@@ -38,7 +40,9 @@ import java.util.Set;
             "Restores the latest point, or the given target, into a temporary cluster on this"
                     + " machine, compares every key with the backup, and removes the cluster. The"
                     + " source cluster is not changed. The result is saved in the backup store and"
-                    + " improves restore estimates. Exits with code 13 if the drill fails."
+                    + " improves restore estimates. Exits with code 13 if the drill fails.",
+            "Then checks the preconditions of an in-place restore on the cluster's hosts, and exits"
+                    + " with code 3 if they are not met."
         },
         footer = {
             "  quorate dr drill -c prod",
@@ -106,7 +110,28 @@ public final class DrDrillCommand extends BaseCommand {
             } catch (OperatorException | IOException failed) {
                 throw new AfterOutputException(failed);
             }
-            return drill.passed() ? ExitCode.DONE : Failure.MISMATCH.exitCode();
+            return drill.passed()
+                    ? checkInPlace(scope, point.chain().rawBytes())
+                    : Failure.MISMATCH.exitCode();
+        }
+    }
+
+    private int checkInPlace(BackupScope scope, long bytes) throws InterruptedException {
+        try {
+            if (InPlaceService.check(
+                    app(), scope.cluster().orElseThrow(), bytes, caller(), terminal())) {
+                terminal().note("The hosts meet the preconditions of an in-place restore.");
+            }
+            return ExitCode.DONE;
+        } catch (OperatorException | IOException failed) {
+            var error = Errors.toOperatorException(failed);
+            terminal()
+                    .note(
+                            "warning: an in-place restore would be refused: "
+                                    + Text.printable(error.problem()));
+            // The further lines are ways to restore in spite of the problem.
+            error.remedy().lines().findFirst().ifPresent(terminal()::next);
+            return ExitCode.WARNINGS;
         }
     }
 }

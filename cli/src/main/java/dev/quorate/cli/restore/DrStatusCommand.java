@@ -1,5 +1,6 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Text;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -40,6 +41,23 @@ public final class DrStatusCommand extends BaseCommand {
             throw usageError("--last must be at least 1");
         }
         var terminal = terminal();
+        if (!output.format.document() && store.address(spec.commandLine()).isEmpty()) {
+            localRecords(option.name)
+                    .ifPresent(local ->
+                            local.drill()
+                                    .ifPresent(drill ->
+                                            terminal.data(
+                                                    "Local record: the drill of %s %s"
+                                                            .formatted(
+                                                                    Text.time(drill.at()),
+                                                                    drill.problem()
+                                                                            .map(why ->
+                                                                                    "FAILED: "
+                                                                                            + Text
+                                                                                                    .printable(
+                                                                                                            why))
+                                                                            .orElse("passed")))));
+        }
         try (var scope = trust.open(app(), option.name, store.address(spec.commandLine()))) {
             markIfUnverified(scope);
             var history = new DrillService(app(), scope).history(last);

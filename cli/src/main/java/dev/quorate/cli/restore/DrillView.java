@@ -45,10 +45,11 @@ final class DrillView {
                         "MEMBERS",
                         "BACKUP",
                         "TARGET");
-        for (var drill : history.items()) {
+        for (var drill : history.items().reversed()) {
             table.row(
                     Text.time(drill.at()),
-                    drill.passed() ? "passed" : "failed",
+                    (drill.passed() ? "passed" : "failed")
+                            + (drill.equals(last) ? " (latest)" : ""),
                     Text.duration(drill.seconds().phases().total()),
                     Long.toString(drill.revision()),
                     Text.number(drill.keys()),

@@ -94,7 +94,7 @@ connect() {
         (
             error=$(timeout 2 bash -c ': <"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1)
             case $? in
-                0) ;;
+                0) ip route get "$(timeout 2 getent ahosts "$1" | sed -n '1s/ .*//p')" | sed -n "s/.* src \([^ ]*\).*/source:$1 \1/p" ;;
                 124) echo "$1:$2 connection timed out" ;;
                 *) echo "$1:$2 $(printf '%s\n' "$error" | sed -n '1s/.*: //p')" ;;
             esac

@@ -271,6 +271,17 @@ public final class ManagedTarget implements DataTarget {
                         options.steps());
     }
 
+    @Override
+    public void requireSpace(String name, long bytes) throws IOException, InterruptedException {
+        var host = spec.host(name).orElseThrow();
+        DataTarget.requireSpace(
+                "%s on host %s".formatted(host.dataDir(), name),
+                context.hosts().inspect(host).freeBytes(),
+                bytes,
+                "quorate member quarantine list -c %s  # shows data that can be purged"
+                        .formatted(spec.name()));
+    }
+
     private void stage(Intent.Restore request, DataSource source, HeldLock lock)
             throws IOException, InterruptedException {
         var peers =
@@ -282,12 +293,7 @@ public final class ManagedTarget implements DataTarget {
             var host = host(placement);
             lock.check();
             hosts.discardStaged(host);
-            DataTarget.requireSpace(
-                    "%s on host %s".formatted(host.dataDir(), host.name()),
-                    hosts.inspect(host).freeBytes(),
-                    source,
-                    "quorate member quarantine list -c %s  # shows data that can be purged"
-                            .formatted(spec.name()));
+            requireSpace(host.name(), source.memberBytes());
             var directory =
                     source.prepare(
                             placement.member(),

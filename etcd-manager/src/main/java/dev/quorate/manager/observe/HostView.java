@@ -57,8 +57,7 @@ public record HostView(
     /// @param otherVolume a message if the data directory is known not to be on the volume where
     ///   the member joined, otherwise empty
     /// @param drift one message per difference between the actual and the expected flags
-    /// @param freeBytes the free space on the data volume; present only if the member exited on a
-    ///   full disk
+    /// @param freeBytes the free space on the data volume; empty if unknown
     /// @param readOnly whether a stopped member's directory is read-only
     /// @param restarts the automatic restarts by systemd that this process has observed in the last
     ///   minutes
@@ -102,7 +101,17 @@ public record HostView(
     /// @param corrupt whether the data is corrupt, so that a restart cannot help
     /// @param beforeData whether the process exited before it could write any data
     /// @param text the cause and the evidence, on one line
-    public record ExitCause(boolean corrupt, boolean beforeData, String text) {}
+    public record ExitCause(boolean corrupt, boolean beforeData, String text) {
+        public boolean diskFull() {
+            return text.startsWith("disk full");
+        }
+    }
+
+    /// Returns whether the data volume has no room for another WAL segment, for which etcd
+    /// preallocates 64 MB (`server/storage/wal/wal.go`, SegmentSizeBytes).
+    public boolean diskFull() {
+        return diagnostics.freeBytes().orElse(Long.MAX_VALUE) < 64L << 20;
+    }
 
     public HostView withExitCause(ExitCause cause) {
         return new HostView(

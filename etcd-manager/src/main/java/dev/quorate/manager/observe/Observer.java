@@ -475,8 +475,7 @@ public final class Observer {
                                                                         unit.drift().stream()))
                                                 .toList())
                                 .orElse(List.of()),
-                        facts.failure().cause() == MemberFailure.Cause.DISK_FULL
-                                        && facts.freeBytes() >= 0
+                        facts.freeBytes() >= 0
                                 ? OptionalLong.of(facts.freeBytes())
                                 : OptionalLong.empty(),
                         facts.readOnly(),

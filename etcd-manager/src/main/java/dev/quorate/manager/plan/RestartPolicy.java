@@ -38,10 +38,6 @@ record RestartPolicy(PlanContext context) {
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration CRASH_LOOP_RETRY = Duration.ofHours(6);
 
-    /// The free space needed to retry after a full disk. etcd preallocates 64 MB for each WAL
-    /// segment (`server/storage/wal/wal.go`, SegmentSizeBytes).
-    private static final long FREE_BYTES_MIN = 64L << 20;
-
     private static final Duration BACKOFF_MAX_WITH_SPACE = Duration.ofSeconds(30);
 
     /// Returns the restart that is due, if any.
@@ -196,8 +192,10 @@ record RestartPolicy(PlanContext context) {
                 .count();
     }
 
+    /// Returns whether the member exited on a full disk that now has space.
     private static boolean hasFreeSpace(HostView host) {
-        return host.diagnostics().freeBytes().orElse(0) >= FREE_BYTES_MIN;
+        return host.exitCause().filter(HostView.ExitCause::diskFull).isPresent()
+                && !host.diskFull();
     }
 
     private Instant dueAt(HostView host) {
@@ -253,7 +251,7 @@ record RestartPolicy(PlanContext context) {
     /// between polls.
     private static Optional<String> space(HostView host) {
         var free = host.diagnostics().freeBytes();
-        if (free.isEmpty() || hasFreeSpace(host)) {
+        if (!host.diskFull()) {
             return Optional.empty();
         }
         var mebibytes = Math.max(1, 2 * Long.highestOneBit(free.getAsLong() >> 20));

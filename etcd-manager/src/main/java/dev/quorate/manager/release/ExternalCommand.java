@@ -1,6 +1,7 @@
 package dev.quorate.manager.release;
 
 import dev.quorate.Text;
+import dev.quorate.Waiting;
 
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -55,7 +56,7 @@ public record ExternalCommand(
         builder.environment().clear();
         builder.environment().putAll(environment);
         var process = builder.start();
-        try {
+        try (var _ = Waiting.on(arguments.getFirst())) {
             if (input.length > 0) {
                 Thread.ofVirtual().start(() -> feed(process, input));
             }

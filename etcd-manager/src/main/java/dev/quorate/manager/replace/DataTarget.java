@@ -38,6 +38,9 @@ public interface DataTarget {
     /// @throws OperatorException if the replacement would be unsafe
     Layout plan(String incarnation, EtcdVersion version) throws IOException, InterruptedException;
 
+    /// Refuses if a member's disk has less than `bytes` free. Changes nothing.
+    void requireSpace(String host, long bytes) throws IOException, InterruptedException;
+
     /// Describes the steps that remain of a replacement that has begun.
     List<String> remaining(Intent.Restore request, Phase next)
             throws IOException, InterruptedException;
@@ -62,9 +65,7 @@ public interface DataTarget {
     /// Refuses to stage data on a disk that would fill up under the old member.
     ///
     /// @param free negative if it is unknown
-    static void requireSpace(String place, long free, DataSource source, String remedy)
-            throws IOException {
-        long needed = source.memberBytes();
+    static void requireSpace(String place, long free, long needed, String remedy) {
         if (free >= 0 && free < needed) {
             throw new OperatorException(
                     Failure.REFUSED,

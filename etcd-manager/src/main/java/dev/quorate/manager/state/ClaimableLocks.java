@@ -2,9 +2,11 @@ package dev.quorate.manager.state;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Waiting;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 
 /// The part of [LockManager] that all stores share: waiting for a lock, and asking its holder to
@@ -38,7 +40,9 @@ public interface ClaimableLocks extends LockManager {
     default HeldLock claim(Role role, String what, String user, Duration timeout)
             throws IOException, InterruptedException {
         var begun = System.nanoTime();
-        try {
+        try (var _ =
+                Waiting.on(
+                        "the cluster's %s lock".formatted(role.name().toLowerCase(Locale.ROOT)))) {
             while (true) {
                 try {
                     return take(role, what, user, false);

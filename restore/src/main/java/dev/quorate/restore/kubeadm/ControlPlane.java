@@ -25,6 +25,7 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -172,7 +173,7 @@ public record ControlPlane(List<Node> nodes) {
     ///
     /// @param formerAreOff whether the operator has confirmed that vanished members cannot return
     public void requireMembers(Cluster cluster, ClusterView view, boolean formerAreOff)
-            throws IOException {
+            throws IOException, InterruptedException {
         for (var former : cluster.knownMembers().former()) {
             var address = URI.create(former.endpoint()).getHost();
             if (!formerAreOff && nodes.stream().noneMatch(node -> node.hasAddress(address))) {
@@ -194,11 +195,22 @@ public record ControlPlane(List<Node> nodes) {
                 view.membership().filter(Membership::confirmed).isPresent()
                         ? view.members().stream()
                                 .map(MemberView::member)
-                                .map(at -> new Member(at.name(), at.peerUrls(), at.learner()))
+                                .map(at ->
+                                        new Member(
+                                                at.id().toString(),
+                                                at.name(),
+                                                at.peerUrls(),
+                                                at.learner()))
                                 .toList()
                         : cluster.knownMembers().members().stream().map(Member::new).toList();
+        var ids = new HashMap<Node, String>();
+        for (var node : nodes) {
+            node.shell()
+                    .memberId(node.etcd().dataDir())
+                    .ifPresent(id -> ids.put(node, id.toString()));
+        }
         for (var member : members) {
-            if (!member.learner() && nodes.stream().noneMatch(member::runsOn)) {
+            if (!member.learner() && nodes.stream().noneMatch(node -> member.runsOn(node, ids))) {
                 throw incomplete(
                         cluster,
                         "no host in the spec runs member %s (%s)"
@@ -207,7 +219,7 @@ public record ControlPlane(List<Node> nodes) {
         }
         for (var node : nodes) {
             if (members.stream()
-                    .noneMatch(member -> member.runsOn(node) || member.wasJoinedBy(node))) {
+                    .noneMatch(member -> member.runsOn(node, ids) || member.wasJoinedBy(node))) {
                 throw incomplete(
                         cluster,
                         "etcd on node %s (%s) is not a known member of the cluster"
@@ -219,13 +231,20 @@ public record ControlPlane(List<Node> nodes) {
         }
     }
 
-    private record Member(String name, List<String> peerUrls, boolean learner) {
+    private record Member(String id, String name, List<String> peerUrls, boolean learner) {
         Member(KnownMembers.Member known) {
-            this(known.name(), known.peerUrls(), false);
+            this(known.id(), known.name(), known.peerUrls(), false);
         }
 
-        boolean runsOn(Node node) {
-            return peerUrls.contains(node.etcd().peerUrl());
+        /// A restore without `--initial-advertise-peer-urls` leaves etcd's default peer URL in the
+        /// member list. Only the name identifies such a member once its data is lost.
+        ///
+        /// @param ids the member ID in each node's data
+        boolean runsOn(Node node, Map<Node, String> ids) {
+            return id.equals(ids.get(node))
+                    || peerUrls.contains(node.etcd().peerUrl())
+                    || (peerUrls.equals(List.of("http://localhost:2380"))
+                            && name.equals(node.etcd().member()));
         }
 
         boolean wasJoinedBy(Node node) {

@@ -201,16 +201,23 @@ public final class KubeadmTarget implements DataTarget {
         }
     }
 
+    @Override
+    public void requireSpace(String name, long bytes) throws IOException, InterruptedException {
+        var node = plane.node(name);
+        var data = node.etcd().dataDir();
+        DataTarget.requireSpace(
+                "%s on node %s".formatted(data, name),
+                node.shell().freeBytes(data),
+                bytes,
+                ControlPlane.on(node.shell().host(), "du -h -d 1 " + data));
+    }
+
     private void stage(Node node, String incarnation, DataSource source, HeldLock lock)
             throws IOException, InterruptedException {
         var data = node.etcd().dataDir();
         lock.check();
         node.shell().discardStaged(data);
-        DataTarget.requireSpace(
-                "%s on node %s".formatted(data, node.name()),
-                node.shell().freeBytes(data),
-                source,
-                ControlPlane.on(node.shell().host(), "du -h -d 1 " + data));
+        requireSpace(node.name(), source.memberBytes());
         var peers =
                 plane.nodes().stream()
                         .map(each -> new Peer(each.etcd().member(), each.etcd().peerUrl()))

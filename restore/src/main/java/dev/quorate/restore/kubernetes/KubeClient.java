@@ -3,6 +3,7 @@ package dev.quorate.restore.kubernetes;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Waiting;
 
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -126,7 +127,7 @@ public final class KubeClient implements AutoCloseable {
 
     private Response send(HttpRequest.Builder request) throws InterruptedException {
         HttpResponse<String> response;
-        try {
+        try (var _ = Waiting.on("the Kubernetes API server")) {
             response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
         } catch (IOException failed) {
             // The JDK's client gives a refused connection no message.

@@ -1,5 +1,6 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.Waiting;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -354,13 +355,17 @@ final class S3Bucket implements AutoCloseable {
     }
 
     private <T> T call(S3Operation operation, String name, Supplier<T> call) throws IOException {
-        try {
+        try (var _ = waiting()) {
             return call.get();
         } catch (AbortedException e) {
             throw interruption(operation, e);
         } catch (SdkException e) {
             throw failures.of(e, operation, prefix + name);
         }
+    }
+
+    Waiting waiting() {
+        return Waiting.on(failures.server());
     }
 
     /// Restores the interrupt flag, which the SDK has cleared.

@@ -85,7 +85,7 @@ final class S3Download extends InputStream {
             return 0;
         }
         while (position < end) {
-            try {
+            try (var _ = bucket.waiting()) {
                 var read = current.read(buffer, offset, length);
                 if (read > 0) {
                     position += read;

@@ -427,7 +427,7 @@ final class S3Failures {
                 Failure.STORE_UNREACHABLE, code, problem + hop, unchanged, remedy + test, cause);
     }
 
-    private String server() {
+    String server() {
         // An endpoint from the environment has not been validated, and may contain a password.
         return "S3 at "
                 + settings.endpoint()

@@ -1,5 +1,7 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Waiting;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -60,7 +62,7 @@ final class Connection {
             RequestT request,
             CallOptions options)
             throws StatusException, InterruptedException {
-        try {
+        try (var _ = Waiting.on("etcd at " + channel.authority())) {
             return ClientCalls.blockingV2UnaryCall(channel, method, options, request);
         } catch (StatusException e) {
             // gRPC reports an interrupt as a canceled call and leaves the interrupt flag set.

@@ -1,6 +1,7 @@
 package dev.quorate.manager.etcd.grpc;
 
 import dev.quorate.Text;
+import dev.quorate.Waiting;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
@@ -100,7 +101,7 @@ final class SnapshotStream {
             BlockingClientCall<?, SnapshotResponse> call, long progressAt, long written)
             throws EtcdException, InterruptedException, StatusException {
         var left = idleDeadline.toNanos() - (System.nanoTime() - progressAt);
-        try {
+        try (var _ = Waiting.on("a snapshot from etcd at " + endpoint)) {
             if (left > 0) {
                 return call.read(left, TimeUnit.NANOSECONDS);
             }

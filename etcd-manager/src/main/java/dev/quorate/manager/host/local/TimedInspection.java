@@ -1,6 +1,7 @@
 package dev.quorate.manager.host.local;
 
 import dev.quorate.ThreadFailure;
+import dev.quorate.Waiting;
 import dev.quorate.manager.host.HostFacts;
 
 import java.io.IOException;
@@ -40,7 +41,7 @@ final class TimedInspection {
             return Optional.empty();
         }
         var pending = THREADS.submit(inspection);
-        try {
+        try (var _ = Waiting.on("the disk of " + dataDir)) {
             return Optional.of(pending.get(deadline.toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException _) {
             return Optional.empty();

@@ -7,7 +7,10 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.host.GuardScript;
+import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.WalReader;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
 import java.net.ConnectException;
@@ -76,6 +79,13 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
 
     public String read(String file) throws IOException, InterruptedException {
         return call("read " + file, "read_file", file);
+    }
+
+    /// Returns the ID of the member that wrote the data, unless its WAL is missing or damaged.
+    public Optional<MemberId> memberId(String data) throws IOException, InterruptedException {
+        return WalReader.writer(
+                        Base64.getDecoder().decode(call("inspect " + data, "wal_head", data)))
+                .map(HostFacts.Writer::member);
     }
 
     public long freeBytes(String data) throws IOException, InterruptedException {

@@ -3,6 +3,7 @@ package dev.quorate.manager.host.ssh;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import dev.quorate.Waiting;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.HostSpec;
@@ -180,7 +181,7 @@ public final class SshConnection {
         } catch (IOException missing) {
             throw failures.noClient(missing);
         }
-        try {
+        try (var _ = Waiting.on(local ? "a script on this machine" : "SSH to " + target.host())) {
             Thread.ofPlatform()
                     .daemon()
                     .name("ssh-input")

@@ -35,6 +35,12 @@ read_file() {
     head -c 1000000 "$1"
 }
 
+# wal_head DATA. Prints the start of a WAL segment, which names the member.
+wal_head() {
+    set -- "$1"/member/wal/*.wal
+    head -c 256 "$1" 2>/dev/null | base64 -w 0
+}
+
 # mark FILE. Prints a mark that Quorate has left in a member directory, or a hyphen.
 mark() {
     found=$(head -c 200 "$1" 2>/dev/null | tr -cd 'a-z0-9-') || found=

@@ -1,0 +1,57 @@
+package dev.quorate.cli.command;
+
+import dev.quorate.Text;
+import dev.quorate.Waiting;
+
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/// Says what the process is [Waiting] for whenever a command has printed nothing for some seconds.
+public final class WaitNotice {
+    /// Leaves time for the JVM to start within ten seconds.
+    private static final Duration SILENCE_MAX = Duration.ofSeconds(7);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    private volatile long printedAt = System.nanoTime();
+    private volatile String announced = "";
+
+    /// Returns a writer whose output ends a silence when it is flushed.
+    public PrintWriter watch(PrintStream stream) {
+        return new PrintWriter(stream, true, StandardCharsets.UTF_8) {
+            @Override
+            public void flush() {
+                super.flush();
+                printedAt = System.nanoTime();
+                announced = "";
+            }
+        };
+    }
+
+    /// Prints notices until the process exits.
+    ///
+    /// @param terminal whether a progress bar may be on the current line
+    public void start(PrintWriter err, boolean terminal) {
+        Thread.ofPlatform()
+                .daemon()
+                .name("wait-notice")
+                .start(() -> {
+                    while (true) {
+                        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+                        var subject = Waiting.oldest().orElse(announced);
+                        if (System.nanoTime() - printedAt > SILENCE_MAX.toNanos()
+                                && !subject.equals(announced)) {
+                            err.println(
+                                    (terminal ? "\r\033[K" : "")
+                                            + "  … Waiting for "
+                                            + Text.printable(subject));
+                            err.flush();
+                            announced = subject;
+                        }
+                    }
+                });
+    }
+}
