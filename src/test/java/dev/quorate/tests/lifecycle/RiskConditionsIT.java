@@ -2,8 +2,11 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.Volume;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -24,5 +27,25 @@ class RiskConditionsIT {
         Files.writeString(rotation.resolve("phase"), "ROLLING_BACK");
         assertThat(quorate.run("cluster", "status", "dev", "-o", "json").out())
                 .contains("CaRotationIncomplete", "rotate-ca rollback -c dev");
+    }
+
+    @Test
+    @Tag("full")
+    void drillAndStatusReportAFullDisk() throws Exception {
+        try (var _ = Volume.empty(quorate.home().resolve("data"), 600 << 20)) {
+            var cluster = quorate.create("dev", 1, "3.6.16");
+            try {
+                quorate.succeed("backup", "now", "-c", "dev");
+                assertThat(quorate.succeed("dr", "drill", "-c", "dev").err()).contains("meet the");
+                assertThat(quorate.succeed("dr", "status").out()).startsWith("Local record");
+                assertThat(cluster.status().toString()).contains("DiskLow");
+                var filler = "of=" + quorate.home().resolve("data/filler");
+                new ProcessBuilder("dd", "if=/dev/zero", filler, "bs=1M").start().waitFor();
+                var status = quorate.run("cluster", "status", "dev").expect(3);
+                assertThat(status.out()).contains("the disk of dev-1 is full");
+            } finally {
+                cluster.memberProcesses().forEach(MemberProcess::kill);
+            }
+        }
     }
 }
