@@ -26,7 +26,7 @@ final class Operator {
     private static final int STATUS_CHECKS_MAX = 20;
 
     /// The deadline allows for a busy machine.
-    static final List<String> STATUS = List.of("cluster", "status", "prod", "--deadline", "5s");
+    static final List<String> STATUS = List.of("cluster", "status", "prod");
 
     private static final Pattern ADVICE = Pattern.compile("(?m)^(?:next|Next): .*(?:\\n {6}.*)*");
     private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^\\s'])+");

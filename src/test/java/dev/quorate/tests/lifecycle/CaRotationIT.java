@@ -70,10 +70,7 @@ class CaRotationIT {
         assertEveryMemberRejects(
                 cluster, new ClientCredentials(true, fresh.caFile(), old.client(), old.login()));
         rotate("rollback", "--yes").expectRefusal(6, "no CA rotation is in progress");
-        assertThat(
-                        quorate.run("certs", "status", "-c", "prod", "--deadline", "20s")
-                                .expect(4)
-                                .err())
+        assertThat(quorate.run("certs", "status", "-c", "prod").expect(4).err())
                 .containsOnlyOnce("error: ")
                 .contains("its CA has been replaced", "quorate certs issue old -c prod");
     }

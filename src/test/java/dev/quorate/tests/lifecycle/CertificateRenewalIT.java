@@ -100,7 +100,7 @@ class CertificateRenewalIT {
     private List<JsonNode> certificates(String cluster) {
         var items =
                 new InProcessCli(quorate.home())
-                        .run("certs", "status", "-c", cluster, "--deadline", "20s", "-o", "json")
+                        .run("certs", "status", "-c", cluster, "-o", "json")
                         .json()
                         .path("items");
         return StreamSupport.stream(items.spliterator(), false)

@@ -141,7 +141,7 @@ class EndpointsHookIT {
 
     /// Returns the kinds of the certificates that have the extra name. All must be in use.
     private List<String> withExtraNames(String name) {
-        return quorate.succeed("certs", "status", "-c", name, "--deadline", "10s", "-o", "json")
+        return quorate.succeed("certs", "status", "-c", name, "-o", "json")
                 .json()
                 .path("items")
                 .valueStream()

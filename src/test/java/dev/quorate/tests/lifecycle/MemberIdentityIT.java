@@ -201,7 +201,7 @@ class MemberIdentityIT {
     /// Uses a short deadline, because a member with foreign data never responds and times out
     /// several times.
     private static JsonNode status(InProcessCli manager, String cluster) {
-        return manager.run("cluster", "status", cluster, "--deadline", "5s", "-o", "json").json();
+        return manager.run("cluster", "status", cluster, "-o", "json").json();
     }
 
     /// Moves a member's data out of its data directory.

@@ -50,8 +50,7 @@ class ResumedOperationIT {
 
         quorate.succeed("ops", "resume", id, "--yes");
 
-        assertThat(quorate.succeed("cluster", "status", "-c", "dev", "--deadline", "10s").out())
-                .contains("HEALTHY");
+        assertThat(quorate.succeed("cluster", "status", "-c", "dev").out()).contains("HEALTHY");
         assertThat(quorate.succeed("ops", "list").out()).contains(id, "CLOSED");
         assertThat(quorate.succeed("ops", "show", id, "-o", "json").out())
                 .contains("all hosts were empty", "\"state\" : \"CLOSED\"");

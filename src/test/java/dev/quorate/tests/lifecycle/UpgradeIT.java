@@ -245,7 +245,7 @@ class UpgradeIT {
                                     == 3);
 
             assertThat(each(cluster.status(), "version")).isEqualTo(versions);
-            var status = quorate.run("cluster", "status", "half", "--deadline", "10s");
+            var status = quorate.run("cluster", "status", "half");
             assertThat(status.err()).contains("quorate cluster upgrade 3.7.3 -c half");
             upgrade(cluster, "3.6.12").expectRefusal(REFUSED, "while some members run etcd 3.6.16");
             upgrade(cluster, NEW).expect(0);

@@ -52,7 +52,7 @@ final class Databases {
     }
 
     static List<JsonNode> mismatches(Quorate quorate, String cluster) {
-        return quorate.run("cluster", "status", cluster, "--deadline", "10s", "-o", "json")
+        return quorate.run("cluster", "status", cluster, "-o", "json")
                 .json()
                 .path("conditions")
                 .valueStream()

@@ -69,7 +69,7 @@ class ExternalMaintenanceIT {
                     .hasMessageContaining("database space exceeded");
             etcd.etcdctl("del", "--prefix", "/large/");
 
-            assertThat(run("cluster status prod --deadline 10s").expect(4).err())
+            assertThat(run("cluster status prod").expect(4).err())
                     .contains("quorate cluster defrag -c prod");
             assertThat(run("cluster defrag -c prod --dry-run").expect(0).err())
                     .contains(
@@ -133,7 +133,7 @@ class ExternalMaintenanceIT {
             assertThat(etcd.etcdctl("get", "", "--prefix", "--keys-only")).isBlank();
 
             var follower =
-                    run("cluster status prod --deadline 10s -o json")
+                    run("cluster status prod -o json")
                             .json()
                             .path("members")
                             .valueStream()
@@ -159,7 +159,7 @@ class ExternalMaintenanceIT {
                     .startsWith(
                             "the data of %s differs from the other members".formatted(follower));
             // The followers now agree with each other, which must not clear the finding.
-            var members = run("cluster status prod --deadline 10s -o json").json().path("members");
+            var members = run("cluster status prod -o json").json().path("members");
             var leader =
                     members.valueStream()
                             .filter(member -> member.path("role").asString().equals("leader"))

@@ -258,7 +258,7 @@ class ManagedMaintenanceIT {
                     .startsWith("the data of %s differs".formatted(name));
             assertThat(mismatch.path("remedy").asString())
                     .isEqualTo("quorate member replace %s -c prod".formatted(name));
-            run("cluster status prod --deadline 10s").expect(3);
+            run("cluster status prod").expect(3);
         } finally {
             daemon.kill();
         }

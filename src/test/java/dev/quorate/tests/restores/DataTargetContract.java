@@ -108,8 +108,7 @@ public abstract class DataTargetContract {
 
             // As on a manager that was recovered from an escrow.
             Files.delete(cluster.state().snapshot(incarnation));
-            assertThat(quorate.run("cluster", "status", "prod", "--deadline", "10s").out())
-                    .contains("HEALTHY");
+            assertThat(quorate.run("cluster", "status", "prod").out()).contains("HEALTHY");
             assertThat(cluster.record().state()).isEqualTo(ClusterRecord.State.ACTIVE);
         }
     }

@@ -61,7 +61,7 @@ class ConditionsIT {
                 });
 
         for (var run = 0; run < 3; run++) {
-            var status = quorate.start("cluster", "status", "--deadline", "20s");
+            var status = quorate.start("cluster", "status");
             var loop =
                     new ProcessBuilder(
                                     "sh",
@@ -85,7 +85,8 @@ class ConditionsIT {
             var daemon = quorate.start("daemon", "run", "--listen", "off");
             await().atMost(DEADLINE.multipliedBy(2))
                     .until(() ->
-                            quorate.run("cluster", "status", "-o", "json")
+                            quorate.start("cluster", "status", "-o", "json")
+                                    .await()
                                     .expect(0)
                                     .json()
                                     .at("/protection/archivedRevision")
@@ -163,7 +164,7 @@ class ConditionsIT {
                         .untilAsserted(() ->
                                 assertThat(quorate.run("daemon", "status").expect(3).out())
                                         .contains("StoreUnreachable"));
-                assertThat(quorate.succeed("cluster", "status", "--deadline", "10s").out())
+                assertThat(quorate.succeed("cluster", "status").out())
                         .contains("Warning    cannot use the backup store: ");
 
                 proxy.setBehavior(Action.Forward::new);

@@ -75,6 +75,11 @@ class HostTrustIT {
         fleet.host(2).wipe();
 
         var remedy = "quorate host trust -c prod --replace h2 ";
+        var status = quorate.run("cluster", "status", "prod").expect(3);
+        assertThat(status.out().replaceAll("\\s+", " "))
+                .contains("the host key has changed", fingerprint(2))
+                .doesNotContain("neither");
+        assertThat(status.err()).contains("Next: " + remedy).doesNotContain("member replace");
         quorate.run("host", "trust", "-c", "prod", "--yes")
                 .expectRefusal(15, old, fingerprint(2), remedy);
         quorate.run("host", "trust", "-c", "prod", "--replace", "h1", "--yes")

@@ -127,10 +127,7 @@ class HostVarietyIT {
         manager.succeedInSubprocess(
                 "member", "replace", "prod-1", "--with", "h4", "-c", "prod", "--yes");
 
-        var status =
-                manager.succeedInSubprocess(
-                                "cluster", "status", "prod", "--deadline", "10s", "-o", "json")
-                        .json();
+        var status = manager.succeedInSubprocess("cluster", "status", "prod", "-o", "json").json();
         assertThat(ManagedCluster.each(status, "state"))
                 .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
         assertThat(ManagedCluster.each(status, "clientUrl")).contains(newUrl);

@@ -295,7 +295,7 @@ class ServerRepairIT {
     }
 
     private CommandRun status() {
-        return quorate.run("cluster", "status", "prod", "--deadline", "5s");
+        return quorate.run("cluster", "status", "prod");
     }
 
     private static String text(CommandRun run) {

@@ -168,8 +168,7 @@ class BackupIT {
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
 
         var listed = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).out();
-        var status =
-                quorate("cluster", "status", "-c", "dev", "--deadline", "10s", "-o", "json").out();
+        var status = quorate("cluster", "status", "-c", "dev", "-o", "json").out();
 
         assertThat(lineage(status)).isNotEmpty().isEqualTo(lineage(listed));
     }
@@ -365,8 +364,7 @@ class BackupIT {
         var store = directoryStore("shrunk");
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
         put("shrunk", 2);
-        var status =
-                quorate("cluster", "status", "-c", "dev", "--deadline", "10s", "-o", "json").json();
+        var status = quorate("cluster", "status", "-c", "dev", "-o", "json").json();
         new Etcdctl(EtcdTestBinaries.of(VERSION), Cluster.tls(cluster.pki()))
                 .run(endpoint, "", "compaction", status.path("revision").asString());
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
@@ -432,7 +430,7 @@ class BackupIT {
         put("status", 1);
         quorate("backup", "now", "-c", "dev").expect(0);
 
-        assertThat(quorate("cluster", "status", "dev", "--deadline", "10s").out())
+        assertThat(quorate("cluster", "status", "dev").out())
                 .contains("; last ")
                 .contains("ago")
                 .contains("(verified: hashkv)");

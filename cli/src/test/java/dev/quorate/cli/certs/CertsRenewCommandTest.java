@@ -76,8 +76,7 @@ class CertsRenewCommandTest {
                             "renew Quorate's client certificate",
                             "\"result\" : \"done\"");
             assertThat(serial(files.server().read())).isNotEqualTo(before);
-            assertThat(shell.run("certs", "status", "--deadline", "60s", "-c", "dev").exit())
-                    .isZero();
+            assertThat(shell.run("certs", "status", "-c", "dev").exit()).isZero();
         }
     }
 

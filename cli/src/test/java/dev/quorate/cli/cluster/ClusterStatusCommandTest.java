@@ -91,8 +91,8 @@ class ClusterStatusCommandTest {
 
     /// Checks that the text, the JSON and the exit code agree, and returns the JSON.
     private JsonNode expectVerdict(String verdict, int exitCode, String conditionType) {
-        var text = shell.run("cluster", "status", NAME, "--deadline", "20s");
-        var json = shell.run("cluster", "status", NAME, "--deadline", "20s", "-o", "json");
+        var text = shell.run("cluster", "status", NAME);
+        var json = shell.run("cluster", "status", NAME, "-o", "json");
         var status = ResultJson.mapper().readTree(json.out());
 
         assertThat(text.out()).contains("\nStatus     " + verdict);
@@ -248,7 +248,7 @@ class ClusterStatusCommandTest {
         var variables = new HashMap<>(base.variables());
         variables.put("NO_COLOR", noColor);
         var out = new StringWriter();
-        var arguments = new String[] {"cluster", "status", NAME, "--deadline", "20s"};
+        var arguments = new String[] {"cluster", "status", NAME};
         Main.commandLine(
                         new Environment(variables, terminal, base.input(), base.clock()), arguments)
                 .setOut(new PrintWriter(out, true))

@@ -49,7 +49,7 @@ class CertsCommandsTest {
     void succeedsWhenMembersServeCurrentCertificates() throws IOException {
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
-            var status = shell.run("certs", "status", "--deadline", "60s", "-c", "dev");
+            var status = shell.run("certs", "status", "-c", "dev");
 
             assertThat(status.exit()).as(status.err()).isZero();
             assertThat(status.out()).contains("KIND", "SERVED");
@@ -67,8 +67,7 @@ class CertsCommandsTest {
         member.reissue();
         try (var _ = member.client(() -> earlier);
                 var _ = member.peer(files.peer()::read)) {
-            var status =
-                    shell.run("certs", "status", "--deadline", "60s", "-c", "dev", "-o", "json");
+            var status = shell.run("certs", "status", "-c", "dev", "-o", "json");
 
             assertThat(status.exit()).isEqualTo(3);
             assertThat(status.out()).contains("\"match\" : \"OTHER\"", serial(earlier));
@@ -81,7 +80,7 @@ class CertsCommandsTest {
 
     @Test
     void warnsWhenMemberIsUnreachable() {
-        var status = shell.run("certs", "status", "--deadline", "60s", "-c", "dev");
+        var status = shell.run("certs", "status", "-c", "dev");
 
         assertThat(status.exit()).isEqualTo(3);
         assertThat(status.out()).contains("unreachable");
@@ -91,12 +90,8 @@ class CertsCommandsTest {
     void dueCertificateIsAWarningAndExpiredIsCritical() throws IOException {
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
-            var due =
-                    later(Duration.ofDays(75))
-                            .run("certs", "status", "--deadline", "60s", "-c", "dev");
-            var expired =
-                    later(Duration.ofDays(91))
-                            .run("certs", "status", "--deadline", "60s", "-c", "dev");
+            var due = later(Duration.ofDays(75)).run("certs", "status", "-c", "dev");
+            var expired = later(Duration.ofDays(91)).run("certs", "status", "-c", "dev");
 
             assertThat(due.exit()).isEqualTo(3);
             assertThat(due.err())
@@ -128,7 +123,7 @@ class CertsCommandsTest {
     void unusableFileIsCriticalAndNamed() throws IOException {
         Files.writeString(files.server().keyFile(), "nothing");
 
-        var status = shell.run("certs", "status", "--deadline", "60s", "-c", "dev");
+        var status = shell.run("certs", "status", "-c", "dev");
 
         assertThat(status.exit()).isEqualTo(4);
         assertThat(status.out()).contains("unusable");
@@ -140,7 +135,7 @@ class CertsCommandsTest {
         var both = new CyclicBarrier(2);
         try (var _ = member.client(() -> afterBothAreProbed(both, files.server()));
                 var _ = member.peer(() -> afterBothAreProbed(both, files.peer()))) {
-            var status = shell.run("certs", "status", "--deadline", "20s", "-c", "dev");
+            var status = shell.run("certs", "status", "-c", "dev");
 
             assertThat(status.exit()).as(status.err()).isZero();
         }
@@ -171,11 +166,7 @@ class CertsCommandsTest {
                         PosixFilePermissions.toString(
                                 Files.getPosixFilePermissions(out.resolve("key.pem"))))
                 .isEqualTo("rw-------");
-        assertThat(
-                        row(
-                                shell.run("certs", "status", "--deadline", "60s", "-c", "dev")
-                                        .out(),
-                                "client  app"))
+        assertThat(row(shell.run("certs", "status", "-c", "dev").out(), "client  app"))
                 .isNotEmpty();
     }
 
@@ -189,8 +180,7 @@ class CertsCommandsTest {
         assertThat(issued.exit()).isEqualTo(2);
         assertThat(out.resolve("key.pem")).hasContent("precious");
         assertThat(out.resolve("cert.pem")).doesNotExist();
-        assertThat(shell.run("certs", "status", "--deadline", "60s", "-c", "dev").out())
-                .doesNotContain(" app ");
+        assertThat(shell.run("certs", "status", "-c", "dev").out()).doesNotContain(" app ");
     }
 
     @Test

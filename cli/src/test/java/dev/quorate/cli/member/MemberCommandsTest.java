@@ -112,7 +112,7 @@ class MemberCommandsTest {
                 cluster.state().write(cluster.record().in(State.BOOTSTRAPPING));
             }
 
-            var status = shell.run("cluster", "status", NAME, "--deadline", "20s");
+            var status = shell.run("cluster", "status", NAME);
 
             assertThat(status.exit()).as(status.out() + status.err()).isEqualTo(3);
             assertThat(status.out())

@@ -6,6 +6,7 @@ import dev.quorate.app.activity.ActivitySeries.Writes;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Health;
+import dev.quorate.app.status.Incident;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.MemberStatus;
 import dev.quorate.app.status.RecoveryStatus;
@@ -102,6 +103,7 @@ final class SampleRecords {
                         Optional.empty(),
                         Health.of(List.of(conditions)),
                         List.of(conditions),
+                        Incident.of(List.of(conditions), Optional.empty()),
                         new ClusterStatus.QuorumStatus(3, healthy, 2, healthy - 2),
                         Optional.empty(),
                         Optional.of(4_811_940L).filter(_ -> healthy > 0),

@@ -57,8 +57,7 @@ public record HostView(
     /// @param otherVolume a message if the data directory is known not to be on the volume where
     ///   the member joined, otherwise empty
     /// @param drift one message per difference between the actual and the expected flags
-    /// @param freeBytes the free space on the data volume; present only if the member exited on a
-    ///   full disk
+    /// @param freeBytes the free space on the data volume; empty if unknown
     /// @param readOnly whether a stopped member's directory is read-only
     /// @param restarts the automatic restarts by systemd that this process has observed in the last
     ///   minutes
@@ -108,11 +107,21 @@ public record HostView(
         public ExitCause(boolean corrupt, boolean beforeData, String text) {
             this(corrupt, beforeData, text, Optional.empty());
         }
+
+        public boolean diskFull() {
+            return text.startsWith("disk full");
+        }
     }
 
     /// Returns the steps that fix the SSH login, if the host answered but the login failed.
     public Optional<String> sshRemedy() {
         return exitCause.flatMap(ExitCause::sshRemedy);
+    }
+
+    /// Returns whether the data volume has no room for another WAL segment, for which etcd
+    /// preallocates 64 MB (`server/storage/wal/wal.go`, SegmentSizeBytes).
+    public boolean diskFull() {
+        return diagnostics.freeBytes().orElse(Long.MAX_VALUE) < 64L << 20;
     }
 
     public HostView withExitCause(ExitCause cause) {
