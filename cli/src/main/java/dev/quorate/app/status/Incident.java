@@ -40,7 +40,11 @@ public record Incident(
                     Type.QUORUM_LOST);
 
     private static final Set<Type> MEMBERS =
-            EnumSet.of(Type.MEMBER_UNHEALTHY, Type.MEMBERS_MISSING, Type.NO_FAILURE_TOLERANCE);
+            EnumSet.of(
+                    Type.DISK_FULL,
+                    Type.MEMBER_UNHEALTHY,
+                    Type.MEMBERS_MISSING,
+                    Type.NO_FAILURE_TOLERANCE);
 
     /// What can stop backups. A cause precedes its consequences.
     private static final List<Type> BACKUP_CAUSES =
@@ -143,8 +147,16 @@ public record Incident(
 
     /// Returns the messages, with one for all members or hosts that have the same problem.
     private static Stream<String> merged(List<Condition> conditions) {
+        var full =
+                conditions.stream()
+                        .filter(each -> each.type() == Type.DISK_FULL)
+                        .map(Condition::subject)
+                        .toList();
         var same =
                 conditions.stream()
+                        .filter(each ->
+                                each.type() != Type.MEMBER_UNHEALTHY
+                                        || !full.contains(each.subject()))
                         .collect(
                                 Collectors.groupingBy(
                                         each ->
