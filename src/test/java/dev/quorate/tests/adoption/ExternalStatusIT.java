@@ -43,7 +43,7 @@ class ExternalStatusIT {
     }
 
     private CommandRun status(String... more) {
-        return quorate.run("cluster", "status", "-o", more.length == 0 ? "text" : more[0]);
+        return quorate.run("cluster", "status", "-o", more.length == 0 ? "table" : more[0]);
     }
 
     private void assertRefused(String cause, Object step) {

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -163,7 +164,11 @@ public record Incident(
                                                 (each.type() == Type.SSH_UNREACHABLE
                                                                 ? headline(each)
                                                                 : each.message())
-                                                        .replace(each.subject(), ""),
+                                                        .replaceFirst(
+                                                                "(^|host )"
+                                                                        + Pattern.quote(
+                                                                                each.subject()),
+                                                                ""),
                                         LinkedHashMap::new,
                                         Collectors.toList()));
         return same.values().stream()
