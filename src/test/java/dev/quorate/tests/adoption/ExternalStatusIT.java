@@ -114,7 +114,7 @@ class ExternalStatusIT {
                         out -> !out.contains("no member is responding"));
                 assertRefused("is a gRPC proxy", "quorate cluster apply -c prod -f COPY");
 
-                quorate.succeed("cluster", "forget", "prod", "--confirm", "prod");
+                quorate.succeed("cluster", "forget", "prod", "--yes");
                 assertThat(adopt(List.of("--endpoints=http://" + address)).expect(2).err())
                         .contains("is a gRPC proxy")
                         .doesNotContain("kine");
@@ -125,9 +125,9 @@ class ExternalStatusIT {
     }
 
     @Test
-    void namesRefusedCredentialsAndTheirFiles() throws Exception {
+    void namesARefusedPassword() throws Exception {
         try (var etcd =
-                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)
+                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)
                         .enableAuth()) {
             adopt(etcd.adoptFlags()).expect(0);
 
@@ -135,7 +135,14 @@ class ExternalStatusIT {
             assertRefused("authentication failed", etcd.passwordFile());
             Files.writeString(etcd.passwordFile(), ExternalEtcd.PASSWORD);
             status().expect(0);
+        }
+    }
 
+    @Test
+    void namesRefusedCertificates() throws Exception {
+        try (var etcd =
+                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)) {
+            adopt(etcd.adoptFlags()).expect(0);
             var old = Files.createDirectory(directory.resolve("old"));
             for (var file : List.of(etcd.caFile(), etcd.certFile(), etcd.keyFile())) {
                 Files.copy(file, old.resolve(file.getFileName()));
