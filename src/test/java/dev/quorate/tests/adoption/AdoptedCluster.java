@@ -101,7 +101,7 @@ public final class AdoptedCluster {
     }
 
     CommandRun status(String... more) {
-        var arguments = new ArrayList<>(List.of("cluster", "status", "prod", "--deadline", "10s"));
+        var arguments = new ArrayList<>(List.of("cluster", "status", "prod"));
         arguments.addAll(List.of(more));
         return quorate.run(arguments.toArray(String[]::new));
     }

@@ -362,7 +362,7 @@ class KubeadmRestoreIT {
     }
 
     private static JsonNode status() {
-        return json("cluster status prod --deadline 10s");
+        return json("cluster status prod");
     }
 
     private static void awaitStreaming() {

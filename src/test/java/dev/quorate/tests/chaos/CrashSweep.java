@@ -332,7 +332,7 @@ final class CrashSweep {
     }
 
     private JsonNode status(String name) {
-        return cli.run("cluster", "status", name, "--deadline", "10s", "-o", "json").json();
+        return cli.run("cluster", "status", name, "-o", "json").json();
     }
 
     private JsonNode expectHealthy(String at, String name, int voters) throws IOException {

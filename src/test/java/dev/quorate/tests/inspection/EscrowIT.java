@@ -335,7 +335,7 @@ class EscrowIT {
     }
 
     private static String status(InProcessCli manager, String cluster) {
-        return run(manager, "cluster status --deadline 10s -o json -c " + cluster).out();
+        return run(manager, "cluster status -o json -c " + cluster).out();
     }
 
     private static CommandRun run(InProcessCli manager, String command) {

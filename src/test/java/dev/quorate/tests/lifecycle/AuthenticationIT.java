@@ -42,8 +42,7 @@ class AuthenticationIT {
         etcdctl("user", "grant-role", "root", "root");
         etcdctl("auth", "enable");
 
-        assertThat(quorate.succeed("cluster", "status", "-c", "dev", "--deadline", "10s").out())
-                .contains("HEALTHY");
+        assertThat(quorate.succeed("cluster", "status", "-c", "dev").out()).contains("HEALTHY");
         assertThat(quorate.succeed("cluster", "plan", "-c", "dev").out()).contains("Nothing to do");
         var denied = quorate.run("backup", "now", "-c", "dev").expect(6);
 
@@ -83,8 +82,7 @@ class AuthenticationIT {
                 "--local",
                 "1",
                 "--yes");
-        assertThat(quorate.succeed("cluster", "status", "-c", "again", "--deadline", "10s").out())
-                .contains("HEALTHY");
+        assertThat(quorate.succeed("cluster", "status", "-c", "again").out()).contains("HEALTHY");
     }
 
     private void etcdctl(String... arguments) {

@@ -39,7 +39,7 @@ class FullDatabaseIT {
     void statusReportsSameAlarmAsEtcdctl() throws Exception {
         fill();
 
-        var run = QUORATE.run("cluster", "status", "full", "--deadline", "10s", "-o", "json");
+        var run = QUORATE.run("cluster", "status", "full", "-o", "json");
 
         var status = run.expect(4).json();
         assertThat(status.path("health").asString()).isEqualTo("CRITICAL");
@@ -53,7 +53,7 @@ class FullDatabaseIT {
     @Test
     void defragRecoversFromFullQuotaOnceKeysAreDeleted() throws Exception {
         fill();
-        assertThat(QUORATE.run("cluster", "status", "full", "--deadline", "10s").expect(4).err())
+        assertThat(QUORATE.run("cluster", "status", "full").expect(4).err())
                 .contains("Next: quorate cluster defrag -c full\n");
 
         etcdctl("del", "--prefix", "key-");

@@ -90,7 +90,7 @@ class InvalidCertificatesIT {
         var status = status().expect(10);
         assertThat(text(status)).contains(problem).doesNotContain("busy machine", "cluster apply");
         var remedy =
-                quorate.run("cluster", "status", "dev", "--deadline", "10s", "-o", "json")
+                quorate.run("cluster", "status", "dev", "-o", "json")
                         .json()
                         .path("next")
                         .asString();
@@ -108,7 +108,7 @@ class InvalidCertificatesIT {
     }
 
     private CommandRun status() {
-        return quorate.run("cluster", "status", "dev", "--deadline", "10s");
+        return quorate.run("cluster", "status", "dev");
     }
 
     private static String text(CommandRun run) {

@@ -39,7 +39,7 @@ class PowerCutIT {
         var before = cluster.status();
         try (var writer = RecordingWriter.to(cluster)) {
             cutPower();
-            quorate.run("cluster", "status", "power", "--deadline", "10s").expect(10);
+            quorate.run("cluster", "status", "power").expect(10);
 
             quorate.succeed("cluster", "apply", "-c", "power", "--yes");
 

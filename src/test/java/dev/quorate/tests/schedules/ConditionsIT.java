@@ -3,6 +3,7 @@ package dev.quorate.tests.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.tests.fixture.BusyProcessors;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.FaultyProxy.Action;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -60,7 +61,7 @@ class ConditionsIT {
                 });
 
         for (var run = 0; run < 3; run++) {
-            var status = quorate.start("cluster", "status", "--deadline", "20s");
+            var status = quorate.start("cluster", "status");
             var loop =
                     new ProcessBuilder(
                                     "sh",
@@ -78,6 +79,27 @@ class ConditionsIT {
     }
 
     @Test
+    void starvedDaemonAndStatusReportNoOutage() throws Exception {
+        quorate.create("dev", 3, "3.6.16");
+        try (var _ = BusyProcessors.start()) {
+            var daemon = quorate.start("daemon", "run", "--listen", "off");
+            await().atMost(DEADLINE.multipliedBy(2))
+                    .until(() ->
+                            quorate.start("cluster", "status", "-o", "json")
+                                    .await()
+                                    .expect(0)
+                                    .json()
+                                    .at("/protection/archivedRevision")
+                                    .isNumber());
+            assertThat(daemon.errors())
+                    .doesNotContain(
+                            "condition=Unreachable",
+                            "condition=QuorumLost",
+                            "condition=MemberUnhealthy");
+        }
+    }
+
+    @Test
     void frozenMembersAreUnreachableAndNoReasonForAChange() throws Exception {
         var cluster = quorate.create("dev", 3, "3.6.16");
         var follower =
@@ -87,13 +109,11 @@ class ConditionsIT {
                         .orElseThrow();
         ScheduledCluster.signal(cluster.process(follower.path("host").asString()).pid(), "STOP");
 
-        var one = quorate.run("cluster", "status", "--deadline", "3s").expect(3);
+        var one = quorate.run("cluster", "status").expect(3);
         assertThat(one.out())
                 .containsPattern(
                         follower.path("name").asString() + " +\\S+ +- +unreachable +- +- +-");
-        assertThat(one.err())
-                .contains("timed out", "--deadline 10s")
-                .doesNotContain("apply", "replace", "restart");
+        assertThat(one.err()).contains("timed out").doesNotContain("apply", "replace", "restart");
 
         for (var process : cluster.memberProcesses()) {
             ScheduledCluster.signal(process.pid(), "STOP");
@@ -144,7 +164,7 @@ class ConditionsIT {
                         .untilAsserted(() ->
                                 assertThat(quorate.run("daemon", "status").expect(3).out())
                                         .contains("StoreUnreachable"));
-                assertThat(quorate.succeed("cluster", "status", "--deadline", "10s").out())
+                assertThat(quorate.succeed("cluster", "status").out())
                         .contains("Warning    cannot use the backup store: ");
 
                 proxy.setBehavior(Action.Forward::new);

@@ -75,7 +75,7 @@ record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
     }
 
     CommandRun status() {
-        return cli().run("cluster", "status", cluster.name(), "--deadline", "20s", "-o", "json");
+        return cli().run("cluster", "status", cluster.name(), "-o", "json");
     }
 
     /// Waits until `cluster status` exits with 0, and returns its `protection` field.

@@ -247,7 +247,7 @@ class ClientsIT {
     }
 
     private CommandRun status() {
-        return quorate.run("certs", "status", "-c", "prod", "--deadline", "10s");
+        return quorate.run("certs", "status", "-c", "prod");
     }
 
     private static int freePort() throws IOException {

@@ -114,12 +114,12 @@ class ServerOperationsIT {
             cluster.hosts().fenced(lock).installCertificates(host, "prod-1", files);
             cluster.pki().issueMember("prod-1", names, life, Instant.now());
         }
-        var status = quorate.run("cluster", "status", "prod", "--deadline", "10s").expect(10);
+        var status = quorate.run("cluster", "status", "prod").expect(10);
         assertThat(status.err()).contains("Next: quorate certs renew -c prod");
         quorate.run("cluster", "apply", "-c", "prod", "--yes")
                 .expectRefusal(6, "not yet valid", "quorate certs renew -c prod");
         quorate.succeed("certs", "renew", "-c", "prod", "--yes");
-        quorate.succeed("cluster", "status", "prod", "--deadline", "10s");
+        quorate.succeed("cluster", "status", "prod");
     }
 
     @Test
@@ -268,7 +268,7 @@ class ServerOperationsIT {
 
             assertThat(server.succeed("tr '\\0' '\\n' </proc/$(pgrep -x etcd)/cmdline").lines())
                     .contains("--data-dir=" + data, "--host-whitelist=" + flag);
-            quorate.succeed("cluster", "status", "prod", "--deadline", "10s");
+            quorate.succeed("cluster", "status", "prod");
             quorate.succeed("cluster", "destroy", "prod", "--confirm", "prod");
             assertThat(server.succeed("ls -d /srv/*").lines()).containsExactly(data, "/srv/sudo");
             assertThat(server.succeed("ls '%s'/quarantine-*".formatted(data)))

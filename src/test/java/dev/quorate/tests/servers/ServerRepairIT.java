@@ -168,14 +168,14 @@ class ServerRepairIT {
             members.forEach(host -> host.succeed("systemctl stop ssh; pkill -x sshd || true"));
             awaitProbeAfter(GRACE.multipliedBy(3));
             assertThat(text(status().expect(0)))
-                    .contains("3/3 healthy", "SSH is unreachable on host h1 (etcd responds)");
+                    .contains("3/3 healthy", "cannot log in to host h1 (etcd responds)");
             members.forEach(host -> host.succeed("systemctl start ssh"));
 
             fleet.host(3).succeed(dropManager);
             awaitStatus("still reaches it");
             awaitProbeAfter(GRACE.multipliedBy(3));
             assertThat(text(status().expect(3)))
-                    .contains("prod-3 is unreachable: neither SSH nor etcd responds on host h3");
+                    .contains("prod-3 is unreachable: neither SSH nor etcd responds");
 
             members.forEach(host -> host.succeed(dropManager));
             awaitProbeAfter(GRACE.multipliedBy(3));
@@ -212,6 +212,28 @@ class ServerRepairIT {
             writer.awaitProgress();
             writer.verifyAllPresent(cluster);
         }
+    }
+
+    @Test
+    @Tag("full")
+    void readsItsOptionsFromTheFileAndEndsItsSshProcessesWhenStopped() throws Exception {
+        fleet.create(quorate, "prod", 1, 1, NO_BACKUPS);
+        Files.writeString(quorate.home().resolve("daemon.yaml"), "listen: off\nlogFormat: json\n");
+        var daemon = quorate.start("daemon", "run");
+        assertThat(daemon.awaitCondition(() -> daemon.errors().contains("1/1 member"))).isTrue();
+        assertThat(daemon.errors()).startsWith("{");
+        var sessions = "pgrep -f '^sshd(-session)?: ops'";
+        var shared = fleet.host(1).succeed(sessions);
+        assertThat(shared).isNotEmpty();
+
+        ProcessHandle.of(daemon.pid()).orElseThrow().destroy();
+        daemon.await().expect(0);
+
+        // An idle connection would end by itself after 30s.
+        org.awaitility.Awaitility.await()
+                .atMost(Duration.ofSeconds(15))
+                .until(() -> fleet.host(1).run(sessions).exitCode() == 1);
+        fleet.host(1).succeed("pgrep -x etcd");
     }
 
     @Test
@@ -273,7 +295,7 @@ class ServerRepairIT {
     }
 
     private CommandRun status() {
-        return quorate.run("cluster", "status", "prod", "--deadline", "5s");
+        return quorate.run("cluster", "status", "prod");
     }
 
     private static String text(CommandRun run) {

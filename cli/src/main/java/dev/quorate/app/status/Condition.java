@@ -38,6 +38,7 @@ public record Condition(
     public enum Type {
         NOT_MONITORED("NotMonitored", Severity.CRITICAL),
         CERTIFICATE_INVALID("CertificateInvalid", Severity.CRITICAL),
+        ACCESS_REFUSED("AccessRefused", Severity.CRITICAL),
         UNREACHABLE("Unreachable", Severity.CRITICAL),
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),
         ALARM("Alarm", Severity.CRITICAL),
@@ -49,9 +50,11 @@ public record Condition(
         DATA_MISMATCH("DataMismatch", Severity.DEGRADED),
         LIFECYCLE_INCOMPLETE("LifecycleIncomplete", Severity.DEGRADED),
 
+        DISK_FULL("DiskFull", Severity.DEGRADED),
         MEMBER_UNHEALTHY("MemberUnhealthy", Severity.DEGRADED),
         MEMBERS_MISSING("MembersMissing", Severity.DEGRADED),
         NO_FAILURE_TOLERANCE("NoFailureTolerance", Severity.DEGRADED),
+        CA_ROTATION_INCOMPLETE("CaRotationIncomplete", Severity.DEGRADED),
         STATE_UNAVAILABLE("StateUnavailable", Severity.WARNING),
         STORE_UNREACHABLE("StoreUnreachable", Severity.WARNING),
         JOB_FAILING("JobFailing", Severity.WARNING),
@@ -60,6 +63,8 @@ public record Condition(
         SECONDARY_FAILING("SecondaryFailing", Severity.WARNING),
         ESCROW_OUTDATED("EscrowOutdated", Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
+        DISK_LOW("DiskLow", Severity.WARNING),
+        NOT_COMPACTED("NotCompacted", Severity.WARNING),
         HOOK_FAILING("HookFailing", Severity.WARNING),
         ROLLOUT_INCOMPLETE("RolloutIncomplete", Severity.WARNING),
         SSH_UNREACHABLE("SshUnreachable", Severity.WARNING),

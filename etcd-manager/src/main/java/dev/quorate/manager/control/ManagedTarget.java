@@ -10,6 +10,7 @@ import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
@@ -100,7 +101,10 @@ public final class ManagedTarget implements DataTarget {
                                 report(
                                         context,
                                         context.observe(
-                                                spec, ProbeTimeout.NORMAL, Observer.Purpose.CHANGE),
+                                                spec,
+                                                ProbeTimeout.NORMAL,
+                                                Probes.BRIEF,
+                                                Observer.Purpose.CHANGE),
                                         Map.of()),
                         Set.of());
     }
@@ -110,12 +114,13 @@ public final class ManagedTarget implements DataTarget {
     }
 
     private ClusterView observe() throws IOException, InterruptedException {
-        return context.observe(spec, PROBE_TIMEOUT, Observer.Purpose.CHANGE);
+        return context.observe(spec, PROBE_TIMEOUT, Probes.BRIEF, Observer.Purpose.CHANGE);
     }
 
     @Override
     public TargetReport report() throws IOException, InterruptedException {
-        reported = context.observe(spec, ProbeTimeout.NORMAL, Observer.Purpose.CHANGE);
+        reported =
+                context.observe(spec, ProbeTimeout.NORMAL, Probes.BRIEF, Observer.Purpose.CHANGE);
         return report(context, reported, Map.copyOf(staged));
     }
 
@@ -271,6 +276,17 @@ public final class ManagedTarget implements DataTarget {
                         options.steps());
     }
 
+    @Override
+    public void requireSpace(String name, long bytes) throws IOException, InterruptedException {
+        var host = spec.host(name).orElseThrow();
+        DataTarget.requireSpace(
+                "%s on host %s".formatted(host.dataDir(), name),
+                context.hosts().inspect(host).freeBytes(),
+                bytes,
+                "quorate member quarantine list -c %s  # shows data that can be purged"
+                        .formatted(spec.name()));
+    }
+
     private void stage(Intent.Restore request, DataSource source, HeldLock lock)
             throws IOException, InterruptedException {
         var peers =
@@ -282,12 +298,7 @@ public final class ManagedTarget implements DataTarget {
             var host = host(placement);
             lock.check();
             hosts.discardStaged(host);
-            DataTarget.requireSpace(
-                    "%s on host %s".formatted(host.dataDir(), host.name()),
-                    hosts.inspect(host).freeBytes(),
-                    source,
-                    "quorate member quarantine list -c %s  # shows data that can be purged"
-                            .formatted(spec.name()));
+            requireSpace(host.name(), source.memberBytes());
             var directory =
                     source.prepare(
                             placement.member(),

@@ -3,6 +3,7 @@ package dev.quorate.restore.kubernetes;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Waiting;
 
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -96,11 +97,16 @@ public final class KubeClient implements AutoCloseable {
         return send(request(path));
     }
 
-    Response create(String collection, JsonNode object, boolean dryRun)
+    /// @param strict whether an unknown field is an error instead of a warning
+    Response create(String collection, JsonNode object, boolean dryRun, boolean strict)
             throws InterruptedException {
         written |= !dryRun;
         return send(
-                request(collection + (dryRun ? "?dryRun=All" : ""))
+                request(
+                                collection
+                                        + "?fieldValidation="
+                                        + (strict ? "Strict" : "Warn")
+                                        + (dryRun ? "&dryRun=All" : ""))
                         .header("Content-Type", "application/json")
                         .POST(HttpRequest.BodyPublishers.ofString(object.toString())));
     }
@@ -126,7 +132,7 @@ public final class KubeClient implements AutoCloseable {
 
     private Response send(HttpRequest.Builder request) throws InterruptedException {
         HttpResponse<String> response;
-        try {
+        try (var _ = Waiting.on("the Kubernetes API server")) {
             response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
         } catch (IOException failed) {
             // The JDK's client gives a refused connection no message.
