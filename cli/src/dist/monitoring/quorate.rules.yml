@@ -43,8 +43,8 @@ groups:
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#etcd-reports-corruption"
       - alert: QuorateClusterReplaced
-        expr: quorate_cluster_condition{type="NewLineage"} == 1
-        labels: {severity: warning}
+        expr: quorate_cluster_condition{type=~"NewLineage|HistoryLost"} == 1
+        labels: {severity: "{{ $labels.severity }}"}
         annotations:
           summary: "Cluster {{ $labels.cluster }} was restored or re-created outside Quorate."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"

@@ -79,6 +79,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'quorate_cluster_condition{cluster="bad", type="NewLineage", severity="warning"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="empty", type="HistoryLost", severity="critical"}', values: 1x20}
       - {series: 'quorate_cluster_condition{cluster="good", type="NewLineage", severity="warning"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 1m
@@ -88,6 +89,11 @@ tests:
             exp_annotations:
               summary: "Cluster bad was restored or re-created outside Quorate."
               description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+          - exp_labels: {cluster: empty, type: HistoryLost, severity: critical}
+            exp_annotations:
+              summary: "Cluster empty was restored or re-created outside Quorate."
+              description: "Run: quorate cluster status -c empty"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
   - name: QuorateRepairBlocked
     interval: 1m

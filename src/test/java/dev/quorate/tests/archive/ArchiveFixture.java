@@ -223,7 +223,11 @@ final class ArchiveFixture implements AutoCloseable {
     }
 
     RunningArchiver archiver(ArchiverContext context, String spool, ArchiveSettings settings) {
-        var started = new RunningArchiver(context.archiver(spool, settings));
+        return run(context.archiver(spool, settings));
+}
+
+RunningArchiver run(Archiver archiver) {
+var started = new RunningArchiver(archiver);
         running.add(started);
         return started;
     }

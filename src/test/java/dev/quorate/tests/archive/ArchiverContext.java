@@ -48,6 +48,10 @@ record ArchiverContext(
     ///
     /// @param spool any name other than `spool` selects the directory of another manager
     Archiver archiver(String spool, ArchiveSettings settings) {
+return archiver(spool, settings, InstantSource.system());
+}
+
+Archiver archiver(String spool, ArchiveSettings settings, InstantSource clock) {
         return new Archiver(
                 new ArchiverSetup(
                         "uid",
@@ -63,8 +67,7 @@ record ArchiverContext(
                         new ChainKeys(new StoredClusterState(root), recipients),
                         new StoredClusterState(spool.equals("spool") ? root : root.resolve(spool)),
                         () -> {},
-                        settings,
-                        InstantSource.system()));
+                        settings, clock));
     }
 
     /// Returns a copy that reaches the members through another client.

@@ -1,5 +1,6 @@
 package dev.quorate.tests.archive;
 
+import java.util.function.UnaryOperator;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchClient;
@@ -16,13 +17,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// etcd split across messages.
 final class RecordingWatchClient implements WatchClient {
     private final WatchClient members;
+private final UnaryOperator<WatchStream> streams;
     private final AtomicInteger splitRevisions = new AtomicInteger();
     private final AtomicInteger cutsBetweenFragments = new AtomicInteger();
     private volatile Optional<Endpoint> watchedMember = Optional.empty();
 
     /// @param members the delegate, which the caller must close
     RecordingWatchClient(WatchClient members) {
-        this.members = members;
+        this(members, UnaryOperator.identity());
+}
+
+/// @param streams wraps each watch
+RecordingWatchClient(WatchClient members, UnaryOperator<WatchStream> streams) {
+this.members = members;
+this.streams = streams;
     }
 
     /// Returns the member of the most recent watch.
@@ -45,7 +53,7 @@ final class RecordingWatchClient implements WatchClient {
             throws EtcdException, InterruptedException {
         var watch = members.watch(endpoint, startRevision, deadline);
         watchedMember = Optional.of(endpoint);
-        return new Watch(watch);
+        return new Watch(streams.apply(watch));
     }
 
     private final class Watch implements WatchStream {

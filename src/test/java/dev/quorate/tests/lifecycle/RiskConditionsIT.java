@@ -1,7 +1,12 @@
 package dev.quorate.tests.lifecycle;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import java.time.Duration;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.Volume;
@@ -43,6 +48,22 @@ class RiskConditionsIT {
                 new ProcessBuilder("dd", "if=/dev/zero", filler, "bs=1M").start().waitFor();
                 var status = quorate.run("cluster", "status", "dev").expect(3);
                 assertThat(status.out()).contains("the disk of dev-1 is full");
+var drill = quorate.run("dr", "drill", "-c", "dev").expect(3);
+System.out.println(drill);
+assertThat(drill.err()).contains("an in-place restore would be refused", "free");
+
+try (var client = KeyValueClient.of(cluster.endpoints(), cluster.tls(), Duration.ofSeconds(10))) {
+assertThatThrownBy(() -> {
+for (var i = 0; i < 200; i++) {
+client.put("key" + i, new byte[1 << 20]);
+}
+}).isInstanceOf(EtcdException.class);
+}
+await("etcd to exit").atMost(Duration.ofMinutes(1)).until(() -> cluster.memberProcesses().isEmpty());
+var dead = quorate.run("cluster", "status", "dev");
+System.out.println(dead);
+assertThat(dead.out()).containsPattern("Status .*dev-1 cannot run because its disk is full");
+assertThat(dead.err()).contains("free disk space on host local-1").doesNotContain("quorate dr ", "quorate restore ");
             } finally {
                 cluster.memberProcesses().forEach(MemberProcess::kill);
             }

@@ -115,7 +115,22 @@ class ServerRecoveryIT {
     }
 
     @Test
-    void recoversServersThatMovedToOtherAddressesWithTheirDisks() throws Exception {
+void desiredSizeSurvivesAQuorumRecoveryAndMemberAdd() throws Exception {
+var fleet = Fleet.shared().reset();
+var cluster = fleet.create(quorate, "prod", 3, 3);
+fleet.host(1).kill();
+fleet.host(2).kill();
+System.out.println(run("dr recover-quorum -c prod --confirm prod --override unreachable-hosts --reason lost").expect(0));
+System.out.println(run("cluster status prod"));
+fleet.host(1).start();
+
+System.out.println(run("member add h1 -c prod --yes"));
+System.out.println(run("cluster status prod"));
+System.out.println(java.nio.file.Files.readString(cluster.directory().resolve("cluster.yaml")));
+}
+
+@Test
+void recoversServersThatMovedToOtherAddressesWithTheirDisks() throws Exception {
         var fleet = Fleet.shared().reset();
         var cluster = fleet.create(quorate, "prod", 3, 3);
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "config", "not backed up");

@@ -1,7 +1,11 @@
 package dev.quorate.tests.store;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
@@ -69,4 +73,17 @@ class StoreErrorIT {
                 Files.readString(spec).replace(dead, S3Server.shared().endpoint().toString()));
         QUORATE.succeedInSubprocess(suggested);
     }
+
+@Test
+void saysWithinTenSecondsThatItWaitsForASilentStore() throws Exception {
+try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+var address = "127.0.0.1:" + silent.getLocalPort();
+var command = QUORATE.start("backup", "list", "-c", "dev", "--store", "s3://silent", "--s3-path-style", "--s3-endpoint", "http://" + address);
+try {
+await("a notice").atMost(Duration.ofSeconds(10)).untilAsserted(() -> assertThat(command.errors()).containsPattern("Waiting for .*" + address));
+} finally {
+command.kill();
+}
+}
+}
 }
