@@ -2,6 +2,7 @@ package dev.quorate.backup.store.fs;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import dev.quorate.Waiting;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.io.DurableFiles;
 
@@ -29,7 +30,7 @@ public final class DirectoryFiles {
     }
 
     private static Optional<Object> identity(Path root) {
-        try {
+        try (var _ = Waiting.on("the directory " + root)) {
             return Optional.ofNullable(
                     Files.readAttributes(root, BasicFileAttributes.class).fileKey());
         } catch (IOException missing) {
@@ -55,8 +56,11 @@ public final class DirectoryFiles {
     }
 
     void requireRoot() {
-        if (!Files.isDirectory(root)) {
-            throw DirectoryFailures.missing(root);
+        // Each operation begins here, so this is where a hung network mount blocks.
+        try (var _ = Waiting.on("the directory " + root)) {
+            if (!Files.isDirectory(root)) {
+                throw DirectoryFailures.missing(root);
+            }
         }
     }
 
