@@ -210,8 +210,8 @@ return true;
 try {
 for (var run = 0; run < 5; run++) {
 var busy = adopt(flags).expect(0);
-System.out.println(busy);
-assertThat(busy.out() + busy.err()).contains("the keys at " + down + " are unverified");
+
+assertThat(busy.out() + busy.err()).containsOnlyOnce("warning: cannot reach").doesNotContain("the keys at " + down);
 }
 } finally {
 done.set(true);

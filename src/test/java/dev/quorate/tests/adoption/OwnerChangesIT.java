@@ -378,7 +378,7 @@ var prod = new AdoptedCluster(quorate, etcd, directory);
 etcd.recreateWithAnotherId();
 
 var status = prod.status().expect(4);
-System.out.println(status);
+
 assertThat(status.out()).contains("lost its data");
 quorate.succeed("backup", "accept-loss", "-c", "prod", "--dry-run");
 quorate.run("backup", "now", "-c", "prod").expect(3);
@@ -398,7 +398,9 @@ void emptyClusterWithAnotherIdIsCriticalUntilItIsRestored() throws Exception {
 try (var etcd = etcd(1, Transport.PLAIN)) {
 var prod = new AdoptedCluster(quorate, etcd, directory);
 prod.startDaemon();
-prod.put("key", "value");
+for (var i = 0; i < 10; i++) {
+prod.put("key" + i, "value");
+}
 var end = prod.lineage() + "@" + prod.assertArchivesWrites();
 var data = prod.live();
 
@@ -413,7 +415,7 @@ etcd.restore(file);
 
 assertThat(prod.live()).isEqualTo(data);
 prod.assertArchivesWrites();
-assertThat(prod.status().expect(0).out()).doesNotContain("lost its data");
+await("the end of the conditions", prod::status, status -> status.exitCode() == 0 && !status.out().contains("archiving is failing"));
 }
 }
 

@@ -49,8 +49,8 @@ class RiskConditionsIT {
                 var status = quorate.run("cluster", "status", "dev").expect(3);
                 assertThat(status.out()).contains("the disk of dev-1 is full");
 var drill = quorate.run("dr", "drill", "-c", "dev").expect(3);
-System.out.println(drill);
-assertThat(drill.err()).contains("an in-place restore would be refused", "free");
+
+assertThat(drill.err()).contains("an in-place restore would be refused: not enough space");
 
 try (var client = KeyValueClient.of(cluster.endpoints(), cluster.tls(), Duration.ofSeconds(10))) {
 assertThatThrownBy(() -> {
@@ -61,9 +61,9 @@ client.put("key" + i, new byte[1 << 20]);
 }
 await("etcd to exit").atMost(Duration.ofMinutes(1)).until(() -> cluster.memberProcesses().isEmpty());
 var dead = quorate.run("cluster", "status", "dev");
-System.out.println(dead);
-assertThat(dead.out()).containsPattern("Status .*dev-1 cannot run because its disk is full");
-assertThat(dead.err()).contains("free disk space on host local-1").doesNotContain("quorate dr ", "quorate restore ");
+
+assertThat(dead.out().replaceAll("\\s+", " ")).contains("dev-1 cannot run because its disk is full", "reads and writes fail");
+assertThat(dead.err()).contains("Next: free disk space on host local-1").doesNotContain("quorate dr ", "quorate restore ");
             } finally {
                 cluster.memberProcesses().forEach(MemberProcess::kill);
             }

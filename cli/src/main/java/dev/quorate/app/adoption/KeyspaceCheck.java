@@ -53,9 +53,10 @@ final class KeyspaceCheck {
                     keys = keys < 0 ? download(etcd, endpoint, file) : keys;
                     compare(url, client, file, keys);
                 } catch (EtcdException | SnapshotException failed) {
-                    problems.add(
-                            "the keys at %s are unverified: cannot compare them with a snapshot: %s"
+                    if (!found.warnings().contains(failed.getMessage())) {
+problems.add("the keys at %s are unverified: cannot compare them with a snapshot: %s"
                                     .formatted(url, failed.getMessage()));
+}
                 }
             }
         } finally {
@@ -93,8 +94,8 @@ final class KeyspaceCheck {
             long revision = snapshot.revision();
             long shown = client.countAt(revision);
             var same = shown == keys;
-            for (var key : client.list("", SAMPLED_KEYS)) {
-                same &= key.modRevision() > revision || contains(snapshot, key);
+            for (var key : client.firstKeysAt(revision, SAMPLED_KEYS)) {
+                same &= contains(snapshot, key);
             }
             if (!same) {
                 throw AdoptionErrors.badInput(

@@ -1,5 +1,6 @@
 package dev.quorate.app.status;
 
+import dev.quorate.manager.observe.HostView;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.Text;
@@ -129,7 +130,9 @@ public record Incident(
         // The consequences end with their cause, so only its remedies are listed.
         var next =
                 causes.stream()
-                        .flatMap(each -> each.remedy().stream())
+// No member starts on a full disk.
+.sorted(Comparator.comparing(each -> each.type() != Type.DISK_FULL))
+.flatMap(each -> each.remedy().stream())
                         .flatMap(String::lines)
                         .distinct()
                         .reduce((one, other) -> one + "\n" + other);
@@ -218,7 +221,11 @@ public record Incident(
                                                     "member still serves",
                                                     "members still serve")));
         }
-        if (view.answers().stream().noneMatch(Answered::linearizable)) {
+        if (view.answers().isEmpty() && view.hosts().stream().anyMatch(HostView::owned)
+&& view.hosts().stream().allMatch(host -> host.reachable() && !host.running())) {
+return "reads and writes fail: no member is running";
+}
+if (view.answers().stream().noneMatch(Answered::linearizable)) {
             return "unknown: clients may still be served, but Quorate cannot monitor or back up the"
                     + " cluster";
         }
