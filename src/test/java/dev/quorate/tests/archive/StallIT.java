@@ -185,12 +185,14 @@ try (var before = bench.archiver()) {
 before.awaitState(State.STREAMING);
 before.awaitArchived(write(bench, before));
 }
-bench.cluster.etcdctl(bench.cluster.member(1), "del", "/registry/", "--prefix", "--command-timeout=1m");
+// etcd applies the delete even if the request times out.
+await("the delete").atMost(Duration.ofMinutes(3)).pollInSameThread().ignoreException(IllegalStateException.class)
+.until(() -> !bench.cluster.etcdctl(bench.cluster.member(1), "del", "/registry/", "--prefix").isEmpty());
 long deleted = bench.revision();
 
 var archiver = bench.archiver();
 
-await("the delete in the store").atMost(Duration.ofMinutes(5)).pollInterval(Duration.ofSeconds(10)).until(() -> {System.out.println(Instant.now() + " " + archiver.status()); return archiver.status().archivedRevision() >= deleted;});
+await("the delete in the store").atMost(Duration.ofMinutes(5)).until(() -> archiver.status().archivedRevision() >= deleted);
 long next = write(bench, archiver);
 archiver.awaitArchived(next);
 assertThat(archiver.status().problem()).isEmpty();

@@ -117,16 +117,15 @@ class ServerRecoveryIT {
     @Test
 void desiredSizeSurvivesAQuorumRecoveryAndMemberAdd() throws Exception {
 var fleet = Fleet.shared().reset();
-var cluster = fleet.create(quorate, "prod", 3, 3);
-fleet.host(1).kill();
-fleet.host(2).kill();
-System.out.println(run("dr recover-quorum -c prod --confirm prod --override unreachable-hosts --reason lost").expect(0));
-System.out.println(run("cluster status prod"));
-fleet.host(1).start();
+var cluster = fleet.create(quorate, "prod", 3, 4); fleet.host(1).kill(); fleet.host(2).kill(); fleet.host(4).disconnect();
+run("dr recover-quorum -c prod --confirm prod --override unreachable-hosts --reason lost").expect(0);
+fleet.host(4).connect();
 
-System.out.println(run("member add h1 -c prod --yes"));
-System.out.println(run("cluster status prod"));
-System.out.println(java.nio.file.Files.readString(cluster.directory().resolve("cluster.yaml")));
+// No host is left for the third member.
+assertThat(run("member add h4 -c prod --yes").expect(6).err()).contains("Promoted prod-5 to voter");
+
+assertThat(cluster.directory().resolve("cluster.yaml")).content().contains("members: 3");
+assertThat(run("cluster status prod").expect(3).out()).contains("has 2 voters, the spec requires 3");
 }
 
 @Test
