@@ -69,7 +69,7 @@ final class Notifier implements AutoCloseable {
         for (var incident : Incident.of(active, context)) {
             for (var condition : incident.conditions()) {
                 alerts.add(Alert.of(cluster, condition, incident, config.labels(), now));
-                if (condition.type() != incident.first().type()) {
+                if (incident.isConsequence(condition)) {
                     consequences.put(alerts.getLast().labels(), now);
                 }
             }

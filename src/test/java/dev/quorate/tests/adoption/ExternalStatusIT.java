@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HashSet;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// Tests that `cluster status` does not mistake a load balancer, a proxy or a refusal for an
 /// outage.
@@ -81,6 +82,23 @@ class ExternalStatusIT {
             etcd.member(3).stop();
             for (var run = 0; run < 3; run++) {
                 assertThat(status().expect(3).out()).contains("DEGRADED: m3 is unreachable\n");
+            }
+        }
+    }
+
+    @Test
+    void memberThatServedAVirtualAddressIsUnreachableAfterItStops() throws Exception {
+        try (var etcd =
+                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 3, Transport.PLAIN)) {
+            var holder = new AtomicReference<>(etcd.member(1).endpoint());
+            try (var address = Relay.to(holder::get, _ -> Relay.Wire.GOOD)) {
+                adopt(List.of("--endpoints=http://" + address.endpoint())).expect(0);
+
+                etcd.member(1).stop();
+                holder.set(etcd.member(2).endpoint());
+
+                assertThat(status().expect(3).out())
+                        .contains("m1 is unreachable; the next failure");
             }
         }
     }

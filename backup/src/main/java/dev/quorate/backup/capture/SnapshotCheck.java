@@ -131,9 +131,7 @@ final class SnapshotCheck implements Check {
                     : Continuity.CONTRADICTED;
         }
         var confirmed =
-                report.revision() == end
-                        || (sinceLast == Continuity.CONFIRMED
-                                && last.orElseThrow().revision() >= end)
+                (sinceLast == Continuity.CONFIRMED && last.orElseThrow().revision() >= end)
                         || (prior.end().isPresent() && prior.end().get().confirmedBy(file));
         return confirmed ? Continuity.CONFIRMED : Continuity.UNVERIFIED;
     }

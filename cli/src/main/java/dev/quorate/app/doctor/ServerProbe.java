@@ -156,7 +156,14 @@ final class ServerProbe {
     /// Describes a connection to a peer that came from an address other than this host's.
     Optional<String> foreignSource(ServerProbe peer) {
         var own = named() ? peer.all("resolved:" + host.address()) : List.of(host.address());
+        // Behind NAT, the peer sees another address than the route shows.
+        var translated =
+                own.stream()
+                        .noneMatch(ip ->
+                                all("address").stream()
+                                        .anyMatch(local -> ServerRules.same(ip, local)));
         return all("source:" + peer.host.address()).stream()
+                .filter(_ -> !translated)
                 .filter(source -> own.stream().noneMatch(ip -> ServerRules.same(ip, source)))
                 .findFirst()
                 .map(source ->

@@ -34,18 +34,10 @@ public record Incident(
         Optional<String> next) {
     /// Quorate cannot read the cluster while one of these applies.
     private static final Set<Type> OUTAGE =
-            EnumSet.of(
-                    Type.CERTIFICATE_INVALID,
-                    Type.ACCESS_REFUSED,
-                    Type.UNREACHABLE,
-                    Type.QUORUM_LOST);
+            EnumSet.of(Type.ACCESS_REFUSED, Type.UNREACHABLE, Type.QUORUM_LOST);
 
     private static final Set<Type> MEMBERS =
-            EnumSet.of(
-                    Type.DISK_FULL,
-                    Type.MEMBER_UNHEALTHY,
-                    Type.MEMBERS_MISSING,
-                    Type.NO_FAILURE_TOLERANCE);
+            EnumSet.of(Type.MEMBER_UNHEALTHY, Type.MEMBERS_MISSING, Type.NO_FAILURE_TOLERANCE);
 
     /// What can stop backups. A cause precedes its consequences.
     private static final List<Type> BACKUP_CAUSES =
@@ -75,11 +67,27 @@ public record Incident(
     /// Returns `MEMBER_UNHEALTHY` for everything that follows from the state of the members.
     private static Type cause(Condition condition, List<Condition> all) {
         var type = condition.type();
+        var full =
+                all.stream()
+                        .filter(each ->
+                                each.type() == Type.DISK_FULL
+                                        && each.subject().equals(condition.subject()))
+                        .findFirst();
+        if (type == Type.DISK_LOW && full.isPresent()) {
+            return cause(full.get(), all);
+        }
         var types = all.stream().map(Condition::type).toList();
         var backups = condition.concernsBackups() && BACKUP_CAUSES.indexOf(type) > 1;
         if (OUTAGE.contains(type)
                 || MEMBERS.contains(type)
-                || (type == Type.SSH_UNREACHABLE && types.contains(Type.UNREACHABLE))
+                || ((type == Type.SSH_UNREACHABLE || type == Type.CERTIFICATE_INVALID)
+                        && types.contains(Type.UNREACHABLE))
+                || (type == Type.CERTIFICATE_INVALID && types.contains(Type.ACCESS_REFUSED))
+                || (type == Type.DISK_FULL
+                        && all.stream()
+                                .anyMatch(each ->
+                                        each.type() == Type.MEMBER_UNHEALTHY
+                                                && each.subject().equals(condition.subject())))
                 || (backups && types.stream().anyMatch(OUTAGE::contains))) {
             return Type.MEMBER_UNHEALTHY;
         }
@@ -103,6 +111,7 @@ public record Incident(
         var members = cause == Type.MEMBER_UNHEALTHY;
         var byCause =
                 group.stream()
+                        .filter(each -> each.type() != Type.DISK_LOW || cause == Type.DISK_LOW)
                         .collect(
                                 Collectors.partitioningBy(each ->
                                         members
@@ -225,6 +234,16 @@ public record Incident(
         return view.alarms().isEmpty()
                 ? "reads and writes still work"
                 : "the cluster has quorum, but an alarm is active";
+    }
+
+    /// Returns whether a condition follows from the first. Another member's failure is news of its
+    /// own.
+    public boolean isConsequence(Condition condition) {
+        var first = first();
+        return condition.type() != first.type()
+                && (condition.type() != Type.MEMBER_UNHEALTHY
+                        || first.type() != Type.DISK_FULL
+                        || first.subject().equals(condition.subject()));
     }
 
     /// Returns the most severe condition, which names the incident.

@@ -31,7 +31,11 @@ record RiskConditions(StoredClusterState state, ClusterSpec spec, ClusterView vi
     List<Condition> all() throws IOException {
         var conditions = new ArrayList<Condition>();
         if (spec.external().isEmpty()) {
-            view.hosts().forEach(host -> disk(host).ifPresent(conditions::add));
+            for (var host : view.hosts()) {
+                disk(host, false).ifPresent(conditions::add);
+                // A full disk is also low, so that the earlier warning is not reported as resolved.
+                disk(host, true).filter(_ -> host.diskFull()).ifPresent(conditions::add);
+            }
             rotation().ifPresent(conditions::add);
             // With more members in the spec, the missing ones are already reported.
             if (spec.members() == 2 && view.voters().size() == 2) {
@@ -48,7 +52,7 @@ record RiskConditions(StoredClusterState state, ClusterSpec spec, ClusterView vi
 
     /// Warns when a second copy of the database would not fit, which a defragmentation needs. The
     /// free space decides, because a member may be unable to log why it exited.
-    private Optional<Condition> disk(HostView host) {
+    private Optional<Condition> disk(HostView host, boolean full) {
         var free = host.diagnostics().freeBytes().orElse(Long.MAX_VALUE);
         var needed = Math.max(FREE_BYTES_LOW, host.answered().map(Answered::dbSize).orElse(0L));
         if (!host.owned() || free >= needed) {
@@ -56,14 +60,14 @@ record RiskConditions(StoredClusterState state, ClusterSpec spec, ClusterView vi
         }
         var member = host.identity().orElseThrow().member();
         var message =
-                !host.diskFull()
+                !full
                         ? "the disk of %s is almost full"
                         : host.running()
                                 ? "the disk of %s is full, so etcd will exit"
                                 : "%s cannot run because its disk is full";
         return Optional.of(
                 Condition.of(
-                                host.diskFull() ? Type.DISK_FULL : Type.DISK_LOW,
+                                full ? Type.DISK_FULL : Type.DISK_LOW,
                                 member,
                                 (message + ": %s free in %s on host %s")
                                         .formatted(

@@ -125,6 +125,14 @@ public final class DrDrillCommand extends BaseCommand {
             return ExitCode.DONE;
         } catch (OperatorException | IOException failed) {
             var error = Errors.toOperatorException(failed);
+            if (error.failure() == Failure.BUSY) {
+                terminal()
+                        .note(
+                                "warning: the preconditions of an in-place restore were not"
+                                        + " checked: "
+                                        + Text.printable(error.problem()));
+                return ExitCode.DONE;
+            }
             terminal()
                     .note(
                             "warning: an in-place restore would be refused: "

@@ -60,6 +60,21 @@ class IncidentTest {
     }
 
     @Test
+    void laterFailuresAreNotHiddenBehindACertificateOrAnotherMembersDisk() {
+        var lost = Condition.of(Type.QUORUM_LOST, "quorum is lost");
+        assertThat(group(Condition.of(Type.CERTIFICATE_INVALID, "expired"), lost)).hasSize(2);
+
+        var disk = Condition.of(Type.DISK_FULL, "a", "the disk of a is full");
+        assertThat(group(disk, down("b"))).hasSize(2);
+        var low = Condition.of(Type.DISK_LOW, "a", "the disk of a is almost full");
+        var both = group(low, disk, down("a"), down("b")).getFirst();
+        assertThat(both.summary()).isEqualTo("the disk of a is full; b has lost its data");
+        assertThat(both.conditions())
+                .filteredOn(both::isConsequence)
+                .containsExactly(down("a"), low);
+    }
+
+    @Test
     void failedDefragmentationDoesNotExplainAMissedRpo() {
         assertThat(
                         group(

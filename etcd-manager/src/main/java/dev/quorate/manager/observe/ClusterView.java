@@ -166,7 +166,8 @@ public record ClusterView(
     /// Returns whether only missed deadlines keep this view from showing a quorum.
     public boolean quorumInDoubt() {
         return !quorum().held()
-                && answers().stream().allMatch(status -> status.leader().isPresent())
+                && answers().stream()
+                        .allMatch(status -> status.leader().isPresent() && !status.linearizable())
                 && probes().values().stream().anyMatch(ProbeResult::late);
     }
 

@@ -66,9 +66,19 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                                         at.url() + " serves a separate cluster with the same ID")));
             }
         }
-        var untried =
-                membership.get().members().stream()
+        var listed = membership.get().members();
+        var silent =
+                listed.stream()
                         .filter(member -> respondingAs(member, endpoints).isEmpty())
+                        .toList();
+        // A seed that does not cover the cluster may be a virtual address, so a new member's own is
+        // tried too.
+        var untried =
+                listed.stream()
+                        .filter(member ->
+                                silent.contains(member)
+                                        || (!silent.isEmpty()
+                                                && known.member(member.id()).isEmpty()))
                         .flatMap(this::advertised)
                         .filter(url -> trusted.stream().noneMatch(at -> at.url().equals(url)));
         // Silence is no bad news at an address that has never answered, so it is not confirmed.

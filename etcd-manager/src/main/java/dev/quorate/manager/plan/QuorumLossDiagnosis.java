@@ -71,6 +71,7 @@ record QuorumLossDiagnosis(PlanContext context) {
         // A host that answers is not lost.
         var logins =
                 context.view().hosts().stream()
+                        .filter(host -> host.answered().isEmpty())
                         .flatMap(host -> host.sshRemedy().stream())
                         .distinct()
                         .collect(Collectors.joining("\n"));

@@ -47,7 +47,8 @@ final class ApiDiscovery {
 
     /// Returns an owner reference with the UID of the current owner, unless that is terminating.
     Optional<JsonNode> liveOwner(JsonNode reference, String namespace) throws InterruptedException {
-        if (!(served(reference).orElse(null) instanceof Served kind)) {
+        var kind = served(reference).orElse(null);
+        if (kind == null) {
             return Optional.empty();
         }
         var name = reference.path("name").asString("");

@@ -8,7 +8,6 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -111,7 +110,9 @@ public final class ObjectRestorer {
             step.set(Action.SKIPPED, "finished");
             return;
         }
-        if (!named && (isLeftToController(step, stored.json()) || followsSelector(step))) {
+        if (!named
+                && (ObjectRules.controller(step.key, stored.json()).isPresent()
+                        || followsSelector(step))) {
             step.set(Action.SKIPPED, "managed by a controller");
             return;
         }
@@ -152,19 +153,6 @@ public final class ObjectRestorer {
         if (step.is("persistentvolumeclaims")) {
             step.planVolume(api);
         }
-    }
-
-    /// A controller that survived the deletion has had its chance to create the object again.
-    private boolean isLeftToController(ObjectStep step, JsonNode stored)
-            throws InterruptedException {
-        var controller = ObjectRules.controller(step.key, stored);
-        return controller.isPresent()
-                && (ObjectRules.isReplica(step.key)
-                        || discovery
-                                .liveOwner(controller.get(), step.key.namespace())
-                                .filter(live ->
-                                        live.path("uid").equals(controller.get().path("uid")))
-                                .isEmpty());
     }
 
     /// Moves the object to a version that is served.

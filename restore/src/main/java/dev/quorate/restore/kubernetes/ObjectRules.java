@@ -197,9 +197,10 @@ public final class ObjectRules {
                     .filter(each -> each.path("nodePort").asString("").equals(port.group(1)))
                     .forEach(each -> remove(each, "", "nodePort"));
             return Optional.of("node port");
-        } else if (!error.contains("spec.clusterIP")
-                || !(spec.path("clusterIPs") instanceof ArrayNode addresses)) {
+        } else if (!error.contains("spec.clusterIP") || !spec.has("clusterIP")) {
             return Optional.empty();
+        } else if (!(spec.path("clusterIPs") instanceof ArrayNode addresses)) {
+            remove(spec, "", "clusterIP");
         } else if (addresses.size() == 2
                 && error.contains("IP " + addresses.path(1).asString("") + ": ")) {
             addresses.remove(1);

@@ -103,7 +103,11 @@ public record ObjectSelection(String kind, String namespace, String name) {
         forEach(
                 keys,
                 decoder,
-                key -> !ObjectRules.isTransient(key) || names(key),
+                // The machine of a deleted node is probably gone, and a kubelet registers its own.
+                key ->
+                        names(key)
+                                || !(ObjectRules.isTransient(key)
+                                        || ObjectRules.resource(key).equals("nodes")),
                 entry -> {
                     uids.put(entry.key(), entry.uid());
                     entry.parents()

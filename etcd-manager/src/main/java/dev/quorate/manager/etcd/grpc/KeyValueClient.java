@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Waiting;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 
@@ -288,7 +289,7 @@ public final class KeyValueClient implements AutoCloseable {
 
     <T> T await(String call, Duration timeout, Supplier<CompletableFuture<T>> request)
             throws EtcdException, InterruptedException {
-        try {
+        try (var _ = Waiting.on("etcd at " + where)) {
             return login.run(GrpcEtcd.within(timeout), () -> await(request.get(), timeout));
         } catch (StatusException e) {
             throw GrpcFailures.of(where, call, timeout, e.getStatus(), e);

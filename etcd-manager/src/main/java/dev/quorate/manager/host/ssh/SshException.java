@@ -27,10 +27,14 @@ public final class SshException extends IOException {
                 || error.code() == ErrorCode.SSH_SUDO_FAILED;
     }
 
-    /// Returns the steps that fix the login, or empty if the host only did not answer in time.
+    /// Returns the steps that fix the login, or empty unless the host answered.
     public Optional<String> refusalRemedy() {
         return Optional.of(error.remedy().replace("\nthen run the same command again", ""))
-                .filter(_ -> !isTimeout());
+                .filter(_ ->
+                        isRejection()
+                                || error.code() == ErrorCode.SSH_HOST_KEY_CHANGED
+                                || error.code() == ErrorCode.SSH_HOST_KEY_UNKNOWN
+                                || error.problem().endsWith("connection refused"));
     }
 
     /// Returns the error that a command shows.
