@@ -71,6 +71,13 @@ final class Notifier implements AutoCloseable {
                 alerts.add(Alert.of(cluster, condition, incident, config.labels(), now));
                 if (incident.isConsequence(condition)) {
                     consequences.put(alerts.getLast().labels(), now);
+                } else if (condition.type() == Condition.Type.ARCHIVE_FAILING) {
+                    // The archiver often notices an outage before the probes have confirmed it.
+                    condition
+                            .since()
+                            .filter(now.minus(RECOVERY_TIME)::isBefore)
+                            .ifPresent(since ->
+                                    consequences.putIfAbsent(alerts.getLast().labels(), since));
                 }
             }
         }

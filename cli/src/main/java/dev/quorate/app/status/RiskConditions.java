@@ -62,7 +62,7 @@ record RiskConditions(StoredClusterState state, ClusterSpec spec, ClusterView vi
         var message =
                 !full
                         ? "the disk of %s is almost full"
-                        : host.running()
+                        : host.answered().isPresent()
                                 ? "the disk of %s is full, so etcd will exit"
                                 : "%s cannot run because its disk is full";
         return Optional.of(
