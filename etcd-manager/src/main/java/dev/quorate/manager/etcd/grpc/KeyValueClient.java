@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Waiting;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 
@@ -294,7 +295,7 @@ return await("range read", () -> keys.get(ZERO, option)).getKvs().stream().map(E
 
     <T> T await(String call, Duration timeout, Supplier<CompletableFuture<T>> request)
             throws EtcdException, InterruptedException {
-        try {
+        try (var _ = Waiting.on("etcd at " + where)) {
             return login.run(GrpcEtcd.within(timeout), () -> await(request.get(), timeout));
         } catch (StatusException e) {
             throw GrpcFailures.of(where, call, timeout, e.getStatus(), e);
