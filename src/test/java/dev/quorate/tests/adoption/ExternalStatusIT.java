@@ -2,13 +2,7 @@ package dev.quorate.tests.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.Executors;
-import java.time.Duration;
-import java.util.ArrayList;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -22,13 +16,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// Tests that `cluster status` does not mistake a load balancer, a proxy or a refusal for an
@@ -122,7 +122,7 @@ class ExternalStatusIT {
                 adopt(List.of("--endpoints=http://" + address)).expect(0);
             }
             var proxy = proxy(etcd, address);
-try {
+            try {
                 AdoptedCluster.await(
                         "the proxy",
                         () -> status().out(),
@@ -171,70 +171,95 @@ try {
         }
     }
 
-private Process proxy(ExternalEtcd etcd, String address, String... flags) throws IOException {
-var command = new ArrayList<>(List.of(etcd.programs().etcd().toString(), "grpc-proxy", "start", "--endpoints=" + etcd.endpoints().getFirst(), "--listen-addr=" + address, "--data-dir=" + directory.resolve("proxy")));
-command.addAll(List.of(flags));
-return new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(directory.resolve("proxy.log").toFile()).start();
-}
+    private Process proxy(ExternalEtcd etcd, String address, String... flags) throws IOException {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                etcd.programs().etcd().toString(),
+                                "grpc-proxy",
+                                "start",
+                                "--endpoints=" + etcd.endpoints().getFirst(),
+                                "--listen-addr=" + address,
+                                "--data-dir=" + directory.resolve("proxy")));
+        command.addAll(List.of(flags));
+        return new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("proxy.log").toFile())
+                .start();
+    }
 
-/// @param outside whether the namespace hides a key, or only renames all keys
-@ParameterizedTest
-@ValueSource(booleans = {true, false})
-void refusesAnEndpointThatShowsOtherKeysThanItsSnapshot(boolean outside) throws Exception {
-try (var etcd = ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
-etcd.etcdctl("put", "tenant/key", "value");
-etcd.etcdctl("put", outside ? "other" : "tenant/other", "value");
-var address = "127.0.0.1:" + Ports.free();
-// Without an address of its own, the proxy forwards the member list.
-var proxy = proxy(etcd, address, "--namespace=tenant/", "--advertise-client-url=");
-try {
-var refused = AdoptedCluster.await("the proxy", () -> adopt(List.of("--endpoints=http://" + address)), run -> run.exitCode() != 10);
+    /// @param outside whether the namespace hides a key, or only renames all keys
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void refusesAnEndpointThatShowsOtherKeysThanItsSnapshot(boolean outside) throws Exception {
+        try (var etcd =
+                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
+            etcd.etcdctl("put", "tenant/key", "value");
+            etcd.etcdctl("put", outside ? "other" : "tenant/other", "value");
+            var address = "127.0.0.1:" + Ports.free();
+            // Without an address of its own, the proxy forwards the member list.
+            var proxy = proxy(etcd, address, "--namespace=tenant/", "--advertise-client-url=");
+            try {
+                var refused =
+                        AdoptedCluster.await(
+                                "the proxy",
+                                () -> adopt(List.of("--endpoints=http://" + address)),
+                                run -> run.exitCode() != 10);
 
-refused.expectRefusal(2, "shows other keys than its snapshot", "--endpoints");
-assertThat(quorate.home().resolve("clusters/prod")).doesNotExist();
-assertThat(directory.resolve("store")).isEmptyDirectory();
-} finally {
-proxy.destroyForcibly().waitFor();
-}
-}
-}
+                refused.expectRefusal(2, "shows other keys than its snapshot", "--endpoints");
+                assertThat(quorate.home().resolve("clusters/prod")).doesNotExist();
+                assertThat(directory.resolve("store")).isEmptyDirectory();
+            } finally {
+                proxy.destroyForcibly().waitFor();
+            }
+        }
+    }
 
-@ParameterizedTest
-@ValueSource(strings = {"3.4.23", VERSION})
-void comparesTheKeysOfABusyClusterWithAuthenticationAndAnEndpointDown(String version) throws Exception {
-try (var etcd = ExternalEtcd.start(version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS).enableAuth();
-var client = KeyValueClient.of(etcd.endpoints(), etcd.credentials(), Duration.ofSeconds(30));
-var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-var flags = new ArrayList<>(etcd.adoptFlags());
-flags.add("--dry-run");
-etcd.etcdctl("put", "kept", "value");
-etcd.etcdctl("put", "deleted", "value");
-etcd.etcdctl("del", "deleted");
-etcd.etcdctl("compact", "--physical", "4");
-var idle = adopt(flags).expect(0);
-assertThat(idle.out() + idle.err()).doesNotContain("unverified");
+    @ParameterizedTest
+    @ValueSource(strings = {"3.4.23", VERSION})
+    void comparesTheKeysOfABusyClusterWithAuthenticationAndAnEndpointDown(String version)
+            throws Exception {
+        try (var etcd =
+                        ExternalEtcd.start(
+                                        version, directory.resolve("etcd"), 1, Transport.MUTUAL_TLS)
+                                .enableAuth();
+                var client =
+                        KeyValueClient.of(
+                                etcd.endpoints(), etcd.credentials(), Duration.ofSeconds(30));
+                var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            var flags = new ArrayList<>(etcd.adoptFlags());
+            flags.add("--dry-run");
+            etcd.etcdctl("put", "kept", "value");
+            etcd.etcdctl("put", "deleted", "value");
+            etcd.etcdctl("del", "deleted");
+            etcd.etcdctl("compact", "--physical", "4");
+            var idle = adopt(flags).expect(0);
+            assertThat(idle.out() + idle.err()).doesNotContain("unverified");
 
-var down = "https://127.0.0.1:" + Ports.free();
-flags.set(0, "--endpoints=%s,%s".formatted(down, etcd.urls().getFirst()));
-var done = new AtomicBoolean();
-var load = threads.submit(() -> {
-for (var i = 0; !done.get(); i++) {
-var revision = client.put("busy/" + i % 7, new byte[100]);
-etcd.etcdctl("del", "busy/" + (i + 3) % 7);
-etcd.etcdctl("compact", Long.toString(revision));
-}
-return true;
-});
-try {
-for (var run = 0; run < 5; run++) {
-var busy = adopt(flags).expect(0);
+            var down = "https://127.0.0.1:" + Ports.free();
+            flags.set(0, "--endpoints=%s,%s".formatted(down, etcd.urls().getFirst()));
+            var done = new AtomicBoolean();
+            var load =
+                    threads.submit(() -> {
+                        for (var i = 0; !done.get(); i++) {
+                            var revision = client.put("busy/" + i % 7, new byte[100]);
+                            etcd.etcdctl("del", "busy/" + (i + 3) % 7);
+                            etcd.etcdctl("compact", Long.toString(revision));
+                        }
+                        return true;
+                    });
+            try {
+                for (var run = 0; run < 5; run++) {
+                    var busy = adopt(flags).expect(0);
 
-assertThat(busy.out() + busy.err()).containsOnlyOnce("warning: cannot reach").doesNotContain("the keys at " + down);
-}
-} finally {
-done.set(true);
-}
-load.get();
-}
-}
+                    assertThat(busy.out() + busy.err())
+                            .containsOnlyOnce("warning: cannot reach")
+                            .doesNotContain("the keys at " + down);
+                }
+            } finally {
+                done.set(true);
+            }
+            load.get();
+        }
+    }
 }

@@ -2,9 +2,6 @@ package dev.quorate.tests.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
-import java.time.Duration;
-import java.util.Objects;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.restore.kubeadm.ControlPlane;
@@ -15,8 +12,11 @@ import dev.quorate.tests.restores.DataTargetContract;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Objects;
 
 /// Runs the contract on a kubeadm control plane.
 @Tag("full")
@@ -46,22 +46,26 @@ class KubeadmTargetIT extends DataTargetContract {
                 _ -> {});
     }
 
-/// A manual restore without `--initial-advertise-peer-urls` leaves this URL in the member list.
-@Test
-void restoresAMemberWithTheDefaultPeerUrlInPlace() throws Exception {
-start();
-var cluster = Objects.requireNonNull(kubernetes);
-var node = cluster.hosts().host(1);
-var id = cluster.etcdctl(node, "member", "list").split(",", 2)[0];
-cluster.etcdctl(node, "member", "update", id, "--peer-urls=http://localhost:2380");
-cluster.etcdctl(node, "put", "config", "good");
-quorate.succeed("backup", "now", "-c", "prod");
-cluster.etcdctl(node, "put", "config", "bad");
+    /// A manual restore without `--initial-advertise-peer-urls` leaves this URL in the member list.
+    @Test
+    void restoresAMemberWithTheDefaultPeerUrlInPlace() throws Exception {
+        start();
+        var cluster = Objects.requireNonNull(kubernetes);
+        var node = cluster.hosts().host(1);
+        var id = cluster.etcdctl(node, "member", "list").split(",", 2)[0];
+        cluster.etcdctl(node, "member", "update", id, "--peer-urls=http://localhost:2380");
+        cluster.etcdctl(node, "put", "config", "good");
+        quorate.succeed("backup", "now", "-c", "prod");
+        cluster.etcdctl(node, "put", "config", "bad");
 
-assertThat(quorate.succeed("dr", "drill", "-c", "prod").err()).contains("meet the preconditions");
-quorate.start("restore run -c prod --latest --in-place --confirm prod".split(" ")).await(Duration.ofMinutes(15)).expect(0);
+        assertThat(quorate.succeed("dr", "drill", "-c", "prod").err())
+                .contains("meet the preconditions");
+        quorate.start("restore run -c prod --latest --in-place --confirm prod".split(" "))
+                .await(Duration.ofMinutes(15))
+                .expect(0);
 
-assertThat(cluster.etcdctl(node, "get", "config")).contains("good");
-assertThat(cluster.etcdctl(node, "member", "list")).contains("https://" + node.address() + ":2380");
-}
+        assertThat(cluster.etcdctl(node, "get", "config")).contains("good");
+        assertThat(cluster.etcdctl(node, "member", "list"))
+                .contains("https://" + node.address() + ":2380");
+    }
 }

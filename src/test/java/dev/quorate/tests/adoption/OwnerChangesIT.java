@@ -368,72 +368,93 @@ class OwnerChangesIT {
         }
     }
 
-@Tag("full")
-@Test
-void emptyClusterWithAnotherIdIsCriticalUntilTheLossIsAccepted() throws Exception {
-try (var etcd = etcd(1, Transport.PLAIN)) {
-etcd.etcdctl("put", "key", "value");
-var prod = new AdoptedCluster(quorate, etcd, directory);
+    @Tag("full")
+    @Test
+    void emptyClusterWithAnotherIdIsCriticalUntilTheLossIsAccepted() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            etcd.etcdctl("put", "key", "value");
+            var prod = new AdoptedCluster(quorate, etcd, directory);
 
-etcd.recreateWithAnotherId();
+            etcd.recreateWithAnotherId();
 
-var status = prod.status().expect(4);
+            var status = prod.status().expect(4);
 
-assertThat(status.out()).contains("lost its data");
-quorate.succeed("backup", "accept-loss", "-c", "prod", "--dry-run");
-quorate.run("backup", "now", "-c", "prod").expect(3);
-for (var i = 0; i < 3; i++) {
-prod.put("new", "history");
-}
-quorate.succeed("backup", "now", "-c", "prod");
-assertThat(prod.status().expect(4).err()).contains("quorate backup accept-loss -c prod");
-quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
-prod.status().expect(0);
-}
-}
+            assertThat(status.out()).contains("lost its data");
+            quorate.succeed("backup", "accept-loss", "-c", "prod", "--dry-run");
+            quorate.run("backup", "now", "-c", "prod").expect(3);
+            for (var i = 0; i < 3; i++) {
+                prod.put("new", "history");
+            }
+            quorate.succeed("backup", "now", "-c", "prod");
+            assertThat(prod.status().expect(4).err())
+                    .contains("quorate backup accept-loss -c prod");
+            quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
+            prod.status().expect(0);
+        }
+    }
 
-@Tag("full")
-@Test
-void emptyClusterWithAnotherIdIsCriticalUntilItIsRestored() throws Exception {
-try (var etcd = etcd(1, Transport.PLAIN)) {
-var prod = new AdoptedCluster(quorate, etcd, directory);
-prod.startDaemon();
-for (var i = 0; i < 10; i++) {
-prod.put("key" + i, "value");
-}
-var end = prod.lineage() + "@" + prod.assertArchivesWrites();
-var data = prod.live();
+    @Tag("full")
+    @Test
+    void emptyClusterWithAnotherIdIsCriticalUntilItIsRestored() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            prod.startDaemon();
+            for (var i = 0; i < 10; i++) {
+                prod.put("key" + i, "value");
+            }
+            var end = prod.lineage() + "@" + prod.assertArchivesWrites();
+            var data = prod.live();
 
-etcd.recreateWithAnotherId();
+            etcd.recreateWithAnotherId();
 
-await("the metric", prod::metrics, text -> Pattern.compile("type=\"HistoryLost\".* 1(.0)?\n").matcher(text).find());
-prod.assertArchivesWrites();
-assertThat(prod.status().expect(4).err()).contains("--to-revision " + end + " --to-file");
-var file = directory.resolve("prod.db");
-quorate.succeed("restore", "run", "-c", "prod", "--to-revision", end, "--to-file", file.toString());
-etcd.restore(file);
+            await(
+                    "the metric",
+                    prod::metrics,
+                    text ->
+                            Pattern.compile("type=\"HistoryLost\".* 1(.0)?\n")
+                                    .matcher(text)
+                                    .find());
+            prod.assertArchivesWrites();
+            assertThat(prod.status().expect(4).err())
+                    .contains("--to-revision " + end + " --to-file");
+            var file = directory.resolve("prod.db");
+            quorate.succeed(
+                    "restore",
+                    "run",
+                    "-c",
+                    "prod",
+                    "--to-revision",
+                    end,
+                    "--to-file",
+                    file.toString());
+            etcd.restore(file);
 
-assertThat(prod.live()).isEqualTo(data);
-prod.assertArchivesWrites();
-await("the end of the conditions", prod::status, status -> status.exitCode() == 0 && !status.out().contains("archiving is failing"));
-}
-}
+            assertThat(prod.live()).isEqualTo(data);
+            prod.assertArchivesWrites();
+            await(
+                    "the end of the conditions",
+                    prod::status,
+                    status ->
+                            status.exitCode() == 0
+                                    && !status.out().contains("archiving is failing"));
+        }
+    }
 
-@Tag("full")
-@Test
-void acceptingTheLossOfAllBackupsLeavesNoRestorePoint() throws Exception {
-try (var etcd = etcd(1, Transport.PLAIN)) {
-var prod = new AdoptedCluster(quorate, etcd, directory);
-quorate.succeed("backup", "accept-loss", "-c", "prod", "--dry-run");
-Directories.delete(directory.resolve("store/prod/snapshots"));
+    @Tag("full")
+    @Test
+    void acceptingTheLossOfAllBackupsLeavesNoRestorePoint() throws Exception {
+        try (var etcd = etcd(1, Transport.PLAIN)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory);
+            quorate.succeed("backup", "accept-loss", "-c", "prod", "--dry-run");
+            Directories.delete(directory.resolve("store/prod/snapshots"));
 
-quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
+            quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
 
-var status = prod.status().expect(3);
-assertThat(status.out()).contains("no restore point exists").doesNotContain("RPO");
-assertThat(status.err()).contains("quorate backup now -c prod");
-quorate.succeed("backup", "now", "-c", "prod");
-prod.status().expect(0);
-}
-}
+            var status = prod.status().expect(3);
+            assertThat(status.out()).contains("no restore point exists").doesNotContain("RPO");
+            assertThat(status.err()).contains("quorate backup now -c prod");
+            quorate.succeed("backup", "now", "-c", "prod");
+            prod.status().expect(0);
+        }
+    }
 }

@@ -224,10 +224,10 @@ final class ArchiveFixture implements AutoCloseable {
 
     RunningArchiver archiver(ArchiverContext context, String spool, ArchiveSettings settings) {
         return run(context.archiver(spool, settings));
-}
+    }
 
-RunningArchiver run(Archiver archiver) {
-var started = new RunningArchiver(archiver);
+    RunningArchiver run(Archiver archiver) {
+        var started = new RunningArchiver(archiver);
         running.add(started);
         return started;
     }

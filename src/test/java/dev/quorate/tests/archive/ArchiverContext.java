@@ -48,10 +48,10 @@ record ArchiverContext(
     ///
     /// @param spool any name other than `spool` selects the directory of another manager
     Archiver archiver(String spool, ArchiveSettings settings) {
-return archiver(spool, settings, InstantSource.system());
-}
+        return archiver(spool, settings, InstantSource.system());
+    }
 
-Archiver archiver(String spool, ArchiveSettings settings, InstantSource clock) {
+    Archiver archiver(String spool, ArchiveSettings settings, InstantSource clock) {
         return new Archiver(
                 new ArchiverSetup(
                         "uid",
@@ -67,7 +67,8 @@ Archiver archiver(String spool, ArchiveSettings settings, InstantSource clock) {
                         new ChainKeys(new StoredClusterState(root), recipients),
                         new StoredClusterState(spool.equals("spool") ? root : root.resolve(spool)),
                         () -> {},
-                        settings, clock));
+                        settings,
+                        clock));
     }
 
     /// Returns a copy that reaches the members through another client.

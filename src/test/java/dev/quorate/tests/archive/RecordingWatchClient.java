@@ -1,6 +1,5 @@
 package dev.quorate.tests.archive;
 
-import java.util.function.UnaryOperator;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchClient;
@@ -12,12 +11,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 
 /// A watch client that delegates to another and records the watched member and the revisions that
 /// etcd split across messages.
 final class RecordingWatchClient implements WatchClient {
     private final WatchClient members;
-private final UnaryOperator<WatchStream> streams;
+    private final UnaryOperator<WatchStream> streams;
     private final AtomicInteger splitRevisions = new AtomicInteger();
     private final AtomicInteger cutsBetweenFragments = new AtomicInteger();
     private volatile Optional<Endpoint> watchedMember = Optional.empty();
@@ -25,12 +25,12 @@ private final UnaryOperator<WatchStream> streams;
     /// @param members the delegate, which the caller must close
     RecordingWatchClient(WatchClient members) {
         this(members, UnaryOperator.identity());
-}
+    }
 
-/// @param streams wraps each watch
-RecordingWatchClient(WatchClient members, UnaryOperator<WatchStream> streams) {
-this.members = members;
-this.streams = streams;
+    /// @param streams wraps each watch
+    RecordingWatchClient(WatchClient members, UnaryOperator<WatchStream> streams) {
+        this.members = members;
+        this.streams = streams;
     }
 
     /// Returns the member of the most recent watch.

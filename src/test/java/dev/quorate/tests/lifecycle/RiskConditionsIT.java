@@ -1,12 +1,11 @@
 package dev.quorate.tests.lifecycle;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import java.time.Duration;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.Volume;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.nio.file.Files;
+import java.time.Duration;
 
 /// Tests states in which every member responds, but the cluster is not healthy.
 class RiskConditionsIT {
@@ -48,22 +48,34 @@ class RiskConditionsIT {
                 new ProcessBuilder("dd", "if=/dev/zero", filler, "bs=1M").start().waitFor();
                 var status = quorate.run("cluster", "status", "dev").expect(3);
                 assertThat(status.out()).contains("the disk of dev-1 is full");
-var drill = quorate.run("dr", "drill", "-c", "dev").expect(3);
+                var drill = quorate.run("dr", "drill", "-c", "dev").expect(3);
 
-assertThat(drill.err()).contains("an in-place restore would be refused: not enough space");
+                assertThat(drill.err())
+                        .contains("an in-place restore would be refused: not enough space");
 
-try (var client = KeyValueClient.of(cluster.endpoints(), cluster.tls(), Duration.ofSeconds(10))) {
-assertThatThrownBy(() -> {
-for (var i = 0; i < 200; i++) {
-client.put("key" + i, new byte[1 << 20]);
-}
-}).isInstanceOf(EtcdException.class);
-}
-await("etcd to exit").atMost(Duration.ofMinutes(1)).until(() -> cluster.memberProcesses().isEmpty());
-var dead = quorate.run("cluster", "status", "dev");
+                try (var client =
+                        KeyValueClient.of(
+                                cluster.endpoints(), cluster.tls(), Duration.ofSeconds(10))) {
+                    assertThatThrownBy(
+                                    () -> {
+                                        for (var i = 0; i < 200; i++) {
+                                            client.put("key" + i, new byte[1 << 20]);
+                                        }
+                                    })
+                            .isInstanceOf(EtcdException.class);
+                }
+                await("etcd to exit")
+                        .atMost(Duration.ofMinutes(1))
+                        .until(() -> cluster.memberProcesses().isEmpty());
+                var dead = quorate.run("cluster", "status", "dev");
 
-assertThat(dead.out().replaceAll("\\s+", " ")).contains("dev-1 cannot run because its disk is full", "reads and writes fail");
-assertThat(dead.err()).contains("Next: free disk space on host local-1").doesNotContain("quorate dr ", "quorate restore ");
+                assertThat(dead.out().replaceAll("\\s+", " "))
+                        .contains(
+                                "dev-1 cannot run because its disk is full",
+                                "reads and writes fail");
+                assertThat(dead.err())
+                        .contains("Next: free disk space on host local-1")
+                        .doesNotContain("quorate dr ", "quorate restore ");
             } finally {
                 cluster.memberProcesses().forEach(MemberProcess::kill);
             }

@@ -140,17 +140,20 @@ class HostCheckIT {
     }
 
     @Test
-void reportsAHostThatCallsItsPeersFromASecondAddress() throws Exception {
-var second = fleet.hosts().bridgeAddress() + "98";
-// The route goes away with the address.
-fleet.host(2).succeed("ip address add %1$s/24 dev eth0 label eth0:second; ip route add %2$s dev eth0 src %1$s".formatted(second, address(1)));
+    void reportsAHostThatCallsItsPeersFromASecondAddress() throws Exception {
+        var second = fleet.hosts().bridgeAddress() + "98";
+        // The route goes away with the address.
+        fleet.host(2)
+                .succeed(
+                        "ip address add %1$s/24 dev eth0 label eth0:second; ip route add %2$s dev eth0 src %1$s"
+                                .formatted(second, address(1)));
 
-assertThat(results(check(fleet.spec("prod", 3, 3)).expect(4), "FAILED"))
-.isEqualTo(Map.of("h2 source address", "h2 connects to h1 from " + second));
-}
+        assertThat(results(check(fleet.spec("prod", 3, 3)).expect(4), "FAILED"))
+                .isEqualTo(Map.of("h2 source address", "h2 connects to h1 from " + second));
+    }
 
-@Test
-void reportsUnusableDataDirectories() throws Exception {
+    @Test
+    void reportsUnusableDataDirectories() throws Exception {
         fleet.host(1).succeed("mkdir -p /var/lib/etcd/prod/member/wal");
         fleet.host(2)
                 .succeed(

@@ -115,21 +115,27 @@ class ServerRecoveryIT {
     }
 
     @Test
-void desiredSizeSurvivesAQuorumRecoveryAndMemberAdd() throws Exception {
-var fleet = Fleet.shared().reset();
-var cluster = fleet.create(quorate, "prod", 3, 4); fleet.host(1).kill(); fleet.host(2).kill(); fleet.host(4).disconnect();
-run("dr recover-quorum -c prod --confirm prod --override unreachable-hosts --reason lost").expect(0);
-fleet.host(4).connect();
+    void desiredSizeSurvivesAQuorumRecoveryAndMemberAdd() throws Exception {
+        var fleet = Fleet.shared().reset();
+        var cluster = fleet.create(quorate, "prod", 3, 4);
+        fleet.host(1).kill();
+        fleet.host(2).kill();
+        fleet.host(4).disconnect();
+        run("dr recover-quorum -c prod --confirm prod --override unreachable-hosts --reason lost")
+                .expect(0);
+        fleet.host(4).connect();
 
-// No host is left for the third member.
-assertThat(run("member add h4 -c prod --yes").expect(6).err()).contains("Promoted prod-5 to voter");
+        // No host is left for the third member.
+        assertThat(run("member add h4 -c prod --yes").expect(6).err())
+                .contains("Promoted prod-5 to voter");
 
-assertThat(cluster.directory().resolve("cluster.yaml")).content().contains("members: 3");
-assertThat(run("cluster status prod").expect(3).out()).contains("has 2 voters, the spec requires 3");
-}
+        assertThat(cluster.directory().resolve("cluster.yaml")).content().contains("members: 3");
+        assertThat(run("cluster status prod").expect(3).out())
+                .contains("has 2 voters, the spec requires 3");
+    }
 
-@Test
-void recoversServersThatMovedToOtherAddressesWithTheirDisks() throws Exception {
+    @Test
+    void recoversServersThatMovedToOtherAddressesWithTheirDisks() throws Exception {
         var fleet = Fleet.shared().reset();
         var cluster = fleet.create(quorate, "prod", 3, 3);
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "config", "not backed up");

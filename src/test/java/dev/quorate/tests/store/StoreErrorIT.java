@@ -1,11 +1,8 @@
 package dev.quorate.tests.store;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
@@ -16,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.Map;
 
 /// Checks that an error about a store names the origin of the setting, and a command that works.
@@ -74,16 +74,30 @@ class StoreErrorIT {
         QUORATE.succeedInSubprocess(suggested);
     }
 
-@Test
-void saysWithinTenSecondsThatItWaitsForASilentStore() throws Exception {
-try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-var address = "127.0.0.1:" + silent.getLocalPort();
-var command = QUORATE.start("backup", "list", "-c", "dev", "--store", "s3://silent", "--s3-path-style", "--s3-endpoint", "http://" + address);
-try {
-await("a notice").atMost(Duration.ofSeconds(10)).untilAsserted(() -> assertThat(command.errors()).containsPattern("Waiting for .*" + address));
-} finally {
-command.kill();
-}
-}
-}
+    @Test
+    void saysWithinTenSecondsThatItWaitsForASilentStore() throws Exception {
+        try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            var address = "127.0.0.1:" + silent.getLocalPort();
+            var command =
+                    QUORATE.start(
+                            "backup",
+                            "list",
+                            "-c",
+                            "dev",
+                            "--store",
+                            "s3://silent",
+                            "--s3-path-style",
+                            "--s3-endpoint",
+                            "http://" + address);
+            try {
+                await("a notice")
+                        .atMost(Duration.ofSeconds(10))
+                        .untilAsserted(() ->
+                                assertThat(command.errors())
+                                        .containsPattern("Waiting for .*" + address));
+            } finally {
+                command.kill();
+            }
+        }
+    }
 }

@@ -54,9 +54,10 @@ final class KeyspaceCheck {
                     compare(url, client, file, keys);
                 } catch (EtcdException | SnapshotException failed) {
                     if (!found.warnings().contains(failed.getMessage())) {
-problems.add("the keys at %s are unverified: cannot compare them with a snapshot: %s"
-                                    .formatted(url, failed.getMessage()));
-}
+                        problems.add(
+                                "the keys at %s are unverified: cannot compare them with a snapshot: %s"
+                                        .formatted(url, failed.getMessage()));
+                    }
                 }
             }
         } finally {

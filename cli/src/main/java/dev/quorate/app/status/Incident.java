@@ -1,11 +1,11 @@
 package dev.quorate.app.status;
 
-import dev.quorate.manager.observe.HostView;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 
 import java.util.ArrayList;
@@ -139,9 +139,9 @@ public record Incident(
         // The consequences end with their cause, so only its remedies are listed.
         var next =
                 causes.stream()
-// No member starts on a full disk.
-.sorted(Comparator.comparing(each -> each.type() != Type.DISK_FULL))
-.flatMap(each -> each.remedy().stream())
+                        // No member starts on a full disk.
+                        .sorted(Comparator.comparing(each -> each.type() != Type.DISK_FULL))
+                        .flatMap(each -> each.remedy().stream())
                         .flatMap(String::lines)
                         .distinct()
                         .reduce((one, other) -> one + "\n" + other);
@@ -230,11 +230,12 @@ public record Incident(
                                                     "member still serves",
                                                     "members still serve")));
         }
-        if (view.answers().isEmpty() && view.hosts().stream().anyMatch(HostView::owned)
-&& view.hosts().stream().allMatch(host -> host.reachable() && !host.running())) {
-return "reads and writes fail: no member is running";
-}
-if (view.answers().stream().noneMatch(Answered::linearizable)) {
+        if (view.answers().isEmpty()
+                && view.hosts().stream().anyMatch(HostView::owned)
+                && view.hosts().stream().allMatch(host -> host.reachable() && !host.running())) {
+            return "reads and writes fail: no member is running";
+        }
+        if (view.answers().stream().noneMatch(Answered::linearizable)) {
             return "unknown: clients may still be served, but Quorate cannot monitor or back up the"
                     + " cluster";
         }

@@ -2,12 +2,11 @@ package dev.quorate.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.format.LineageId;
-import java.time.Instant;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.RepositorySummary;
@@ -22,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -126,9 +126,7 @@ class RecoveryStatusTest {
             var start = cluster.record().createdAt().plus(Duration.ofHours(1));
             var mark = start.plusSeconds(1);
             ArchiverHeartbeat.write(
-                    cluster.state(),
-                    archiver(Optional.empty(), Optional.of(mark)),"",
-                    mark);
+                    cluster.state(), archiver(Optional.empty(), Optional.of(mark)), "", mark);
             var times = List.of(start, start.plusSeconds(60)).iterator();
             assertThat(RecoveryStatus.of(cluster, times::next).rpo()).isZero();
             // A mark that is still in the future comes from a clock that ran ahead.
@@ -177,29 +175,49 @@ class RecoveryStatusTest {
         }
     }
 
-@Test
-void rpoDoesNotJumpWhenTheArchiverRestartsAfterAnIdlePeriod() throws Exception {
-var shell = new Shell(directory.resolve("home"));
-shell.register("dev");
-try (var cluster = shell.environment().app().clusters().open("dev")) {
-var stopped = cluster.record().createdAt().plus(Duration.ofHours(5));
-var now = InstantSource.fixed(stopped.plusSeconds(4));
-var lineage = Optional.of(new LineageId("00000000000000c1-aa"));
-ArchiverHeartbeat.write(cluster.state(), archiver(lineage, Optional.of(stopped)), "", stopped);
+    @Test
+    void rpoDoesNotJumpWhenTheArchiverRestartsAfterAnIdlePeriod() throws Exception {
+        var shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var stopped = cluster.record().createdAt().plus(Duration.ofHours(5));
+            var now = InstantSource.fixed(stopped.plusSeconds(4));
+            var lineage = Optional.of(new LineageId("00000000000000c1-aa"));
+            ArchiverHeartbeat.write(
+                    cluster.state(), archiver(lineage, Optional.of(stopped)), "", stopped);
 
-// A new archiver first knows no lineage, and then has writes to catch up with.
-for (var known : List.of(Optional.<LineageId>empty(), lineage, lineage)) {
-ArchiverHeartbeat.write(cluster.state(), archiver(known, Optional.empty()), "", now.instant());
-assertThat(RecoveryStatus.of(cluster, now).rpo()).hasSeconds(4);
-}
+            // A new archiver first knows no lineage, and then has writes to catch up with.
+            for (var known : List.of(Optional.<LineageId>empty(), lineage, lineage)) {
+                ArchiverHeartbeat.write(
+                        cluster.state(), archiver(known, Optional.empty()), "", now.instant());
+                assertThat(RecoveryStatus.of(cluster, now).rpo()).hasSeconds(4);
+            }
 
-var other = Optional.of(new LineageId("00000000000000c1-bb"));
-ArchiverHeartbeat.write(cluster.state(), archiver(other, Optional.empty()), "", now.instant());
-assertThat(RecoveryStatus.of(cluster, now).rpo()).isGreaterThan(Duration.ofHours(5));
-}
-}
+            var other = Optional.of(new LineageId("00000000000000c1-bb"));
+            ArchiverHeartbeat.write(
+                    cluster.state(), archiver(other, Optional.empty()), "", now.instant());
+            assertThat(RecoveryStatus.of(cluster, now).rpo()).isGreaterThan(Duration.ofHours(5));
+        }
+    }
 
-private static ArchiverStatus archiver(Optional<LineageId> lineage, Optional<Instant> currentAsOf) {
-return new ArchiverStatus(ArchiverStatus.State.STREAMING, lineage, 9, 9, 9, currentAsOf, 0, 0, 0, 1, List.of(), Optional.empty(), 0, ArchiverStatus.Uploads.NONE, false, Optional.empty());
-}
+    private static ArchiverStatus archiver(
+            Optional<LineageId> lineage, Optional<Instant> currentAsOf) {
+        return new ArchiverStatus(
+                ArchiverStatus.State.STREAMING,
+                lineage,
+                9,
+                9,
+                9,
+                currentAsOf,
+                0,
+                0,
+                0,
+                1,
+                List.of(),
+                Optional.empty(),
+                0,
+                ArchiverStatus.Uploads.NONE,
+                false,
+                Optional.empty());
+    }
 }

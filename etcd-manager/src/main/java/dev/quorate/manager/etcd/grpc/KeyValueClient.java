@@ -141,12 +141,21 @@ public final class KeyValueClient implements AutoCloseable {
     }
 
     /// Returns the first keys of the whole key space at a revision, without their values.
-public List<Entry> firstKeysAt(long revision, int limit) throws EtcdException, InterruptedException {
-var option = GetOption.builder().withKeysOnly(true).withRange(ZERO).withRevision(revision).withLimit(limit).build();
-return await("range read", () -> keys.get(ZERO, option)).getKvs().stream().map(Entry::of).toList();
-}
+    public List<Entry> firstKeysAt(long revision, int limit)
+            throws EtcdException, InterruptedException {
+        var option =
+                GetOption.builder()
+                        .withKeysOnly(true)
+                        .withRange(ZERO)
+                        .withRevision(revision)
+                        .withLimit(limit)
+                        .build();
+        return await("range read", () -> keys.get(ZERO, option)).getKvs().stream()
+                .map(Entry::of)
+                .toList();
+    }
 
-/// A key with its value and metadata.
+    /// A key with its value and metadata.
     ///
     /// @param version the number of puts since the key was created
     /// @param lease the key's lease, or 0
