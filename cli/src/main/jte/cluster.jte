@@ -24,10 +24,13 @@
             </p>
             @if(incident.impact().isPresent())<p><strong>Impact:</strong> ${incident.impact().get()}</p>@endif
             @if(incident.coverage().isPresent())<p><strong>Backups:</strong> ${incident.coverage().get()}</p>@endif
-            @template.command(incident.next().orElse(""))
+            <%-- During an outage, the steps for mere warnings would push the members off the screen. --%>
+            @if(condition.affectsHealth() || !status.incidents().getFirst().first().affectsHealth())
+              @template.command(incident.next().orElse(""))
+            @endif
           </div>
         @endfor
-        @if(status.operation().isPresent())
+        @if(status.operation().filter(each -> decisions.isEmpty() || !each.user().equals("daemon")).isPresent())
           !{var operation = status.operation().get();}
           <p class="notice"><strong>Operation in progress:</strong> <code>${Text.printable(operation.command())}</code> <small>started by ${operation.user()} ${status.protection().ago(operation.since())}</small></p>
         @endif

@@ -52,16 +52,15 @@ public record ArchiverHeartbeat(
             throws IOException {
         // A new archiver knows no such time yet. Without the earlier one, the RPO would count from
         // the last archived write, however long the cluster was idle.
-        var currentAsOf =
+        var earlier =
                 status.currentAsOf().isPresent()
-                        ? status.currentAsOf()
+                        ? Optional.<ArchiverHeartbeat>empty()
                         : read(clusterState)
                                 .filter(last ->
                                         last.lineage().isEmpty()
                                                 || status.lineage().stream()
                                                         .allMatch(own ->
-                                                                own.text().equals(last.lineage())))
-                                .flatMap(ArchiverHeartbeat::currentAsOf);
+                                                                own.text().equals(last.lineage())));
         write(
                 clusterState,
                 new ArchiverHeartbeat(
@@ -72,9 +71,12 @@ public record ArchiverHeartbeat(
                         status.state().text(),
                         status.lineage().map(LineageId::text).orElse(""),
                         status.receivedRevision(),
-                        status.archivedRevision(),
+                        Math.max(
+                                status.archivedRevision(),
+                                earlier.map(ArchiverHeartbeat::archivedRevision).orElse(0L)),
                         status.clusterRevision(),
-                        currentAsOf,
+                        status.currentAsOf()
+                                .or(() -> earlier.flatMap(ArchiverHeartbeat::currentAsOf)),
                         status.spooledSegments(),
                         status.spooledBytes(),
                         status.usersChanged(),

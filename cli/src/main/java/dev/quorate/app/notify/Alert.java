@@ -44,7 +44,13 @@ public record Alert(
         if (!condition.subject().isEmpty()) {
             labels.put("subject", condition.subject());
         }
-        var summary = Text.printable(cluster + ": " + incident.summary());
+        var summary =
+                Text.printable(
+                        cluster
+                                + ": "
+                                + (incident.isConsequence(condition)
+                                        ? condition.message()
+                                        : incident.summary()));
         var annotations = new TreeMap<>(Map.of("summary", Text.shortened(summary, SUMMARY_MAX)));
         Stream.of(
                         incident.next().map("Run: "::concat),

@@ -141,7 +141,7 @@ final class Availability {
             var lacksQuorum =
                     quorumLost
                             && member.responded()
-                            && (member.state() == MemberStatus.State.UNRESPONSIVE
+                            && (member.state() == MemberStatus.State.LEADERLESS
                                     || member.state() == MemberStatus.State.SLOW);
             if (member.state() != MemberStatus.State.HEALTHY
                     && !lacksQuorum
@@ -248,6 +248,11 @@ final class Availability {
         var server =
                 view.host(member.host())
                         .filter(host -> !host.spec().local() && host.answered().isEmpty());
+        var volume =
+                view.host(member.host()).map(host -> host.diagnostics().otherVolume()).orElse("");
+        if (member.state() == MemberStatus.State.UNKNOWN && !volume.isEmpty()) {
+            return "%s lacks its data volume: %s".formatted(member.label(), volume);
+        }
         var refusal = refusal(view, member);
         if (refusal.isPresent()) {
             return "%s is running, but Quorate cannot use it: %s"

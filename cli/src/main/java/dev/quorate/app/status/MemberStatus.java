@@ -42,12 +42,13 @@ public record MemberStatus(
         @JsonIgnore Optional<Long> lag,
         @JsonIgnore Optional<Duration> uptime) {
     /// The state shown to operators. It refines [MemberView.State] with `STOPPED`, `SLOW`,
-    /// `PARTITIONED` and `UNREACHABLE`.
+    /// `PARTITIONED`, `LEADERLESS` and `UNREACHABLE`.
     public enum State {
         HEALTHY,
         LEARNING,
         SLOW,
         PARTITIONED,
+        LEADERLESS,
         UNRESPONSIVE,
         UNREACHABLE,
         UNSTARTED,
@@ -177,7 +178,7 @@ public record MemberStatus(
         if (response.leader().isPresent()) {
             return State.SLOW;
         }
-        return hasQuorum ? State.PARTITIONED : State.UNRESPONSIVE;
+        return hasQuorum ? State.PARTITIONED : State.LEADERLESS;
     }
 
     /// Returns the name, or the ID if the member has no name yet.
@@ -211,6 +212,7 @@ public record MemberStatus(
                     case LEARNING -> " is still a learner";
                     case SLOW -> " is slow";
                     case PARTITIONED -> " is partitioned from the leader";
+                    case LEADERLESS -> " has no leader";
                     case UNRESPONSIVE -> " cannot serve linearizable reads";
                     case UNREACHABLE -> " is unreachable";
                     case UNSTARTED -> " has not been started";

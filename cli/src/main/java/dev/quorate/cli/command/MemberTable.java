@@ -36,7 +36,7 @@ public final class MemberTable {
         var table = new Table(headings.toArray(String[]::new));
         members.forEach(member ->
                 table.row(cells(member).subList(0, headings.size()).toArray(String[]::new)));
-        terminal.data(table, "No members found.");
+        terminal.data(table, "The members are unknown, because none responded.");
         for (var member : members) {
             member.problem()
                     .map(problem ->

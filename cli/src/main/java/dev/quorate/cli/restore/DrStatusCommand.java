@@ -8,6 +8,7 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.restore.drill.LatestDrill;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -44,19 +45,11 @@ public final class DrStatusCommand extends BaseCommand {
         if (!output.format.document() && store.address(spec.commandLine()).isEmpty()) {
             localRecords(option.name)
                     .ifPresent(local ->
-                            local.drill()
-                                    .ifPresent(drill ->
-                                            terminal.data(
-                                                    "Local record: the drill of %s %s"
-                                                            .formatted(
-                                                                    Text.time(drill.at()),
-                                                                    drill.problem()
-                                                                            .map(why ->
-                                                                                    "FAILED: "
-                                                                                            + Text
-                                                                                                    .printable(
-                                                                                                            why))
-                                                                            .orElse("passed")))));
+                            terminal.data(
+                                    "Local record: "
+                                            + local.drill()
+                                                    .map(DrStatusCommand::describe)
+                                                    .orElse("no drill")));
         }
         try (var scope = trust.open(app(), option.name, store.address(spec.commandLine()))) {
             markIfUnverified(scope);
@@ -73,5 +66,14 @@ public final class DrStatusCommand extends BaseCommand {
             }
             return history.lastPassed() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
+    }
+
+    private static String describe(LatestDrill drill) {
+        return "the drill of %s %s"
+                .formatted(
+                        Text.time(drill.at()),
+                        drill.problem()
+                                .map(why -> "FAILED: " + Text.printable(why))
+                                .orElse("passed"));
     }
 }

@@ -100,8 +100,8 @@ class MemberStatusTest {
     }
 
     @Test
-    void memberIsUnresponsiveIfItServesNothingOrQuorumIsLost() {
+    void memberIsUnresponsiveIfItServesNothingAndLeaderlessIfQuorumIsLost() {
         assertThat(state(NO_LEADER, false, true)).isEqualTo("UNRESPONSIVE");
-        assertThat(state(NO_LEADER, true, false)).isEqualTo("UNRESPONSIVE");
+        assertThat(state(NO_LEADER, true, false)).isEqualTo("LEADERLESS");
     }
 }

@@ -39,7 +39,8 @@ final class ServerInspections {
     synchronized void put(HostSpec host, HostFacts facts, ProbeResult probe, Instant now) {
         var restarts = new ArrayList<Instant>();
         var before = entries.get(host);
-        if (before != null) {
+        // A new member does not inherit the restarts of its predecessor.
+        if (before != null && member(before.facts()).equals(member(facts))) {
             before.restarts().stream()
                     .filter(at -> at.isAfter(now.minus(RESTART_WINDOW)))
                     .forEach(restarts::add);
@@ -81,6 +82,10 @@ final class ServerInspections {
     synchronized int recentRestarts(HostSpec host) {
         var entry = entries.get(host);
         return entry == null ? 0 : entry.restarts().size();
+    }
+
+    private static Optional<String> member(HostFacts facts) {
+        return facts.identity().map(record -> record.incarnation() + "/" + record.member());
     }
 
     private static int restarts(HostFacts facts) {

@@ -151,9 +151,10 @@ public final class IncidentDetector implements HistoryVisitor {
         }
         // Each `helm upgrade` deletes the Secret of the oldest release just before it adds one.
         var release = HELM_RELEASE.matcher(key.name());
+        var last = open.get(key.namespace());
         if (change.kind() == KeyEvent.Kind.CREATED
                 && release.matches()
-                && open.get(key.namespace()) instanceof Incident last
+                && last != null
                 && last.objects.size() == 1) {
             var old = HELM_RELEASE.matcher(last.objects.getFirst().name());
             if (old.matches()
@@ -212,7 +213,8 @@ public final class IncidentDetector implements HistoryVisitor {
 
     /// Counts the last deletion of an object as routine after all.
     private void hide(ObjectKey key) {
-        if (deleted.remove(key) instanceof Incident incident && incident.objects.remove(key)) {
+        var incident = deleted.remove(key);
+        if (incident != null && incident.objects.remove(key)) {
             routine++;
         }
     }
@@ -227,8 +229,8 @@ public final class IncidentDetector implements HistoryVisitor {
     private Incident add(ObjectKey key, boolean owned, KeyEvent began, KeyEvent change) {
         var dependents = "dependents in " + key.namespace();
         var group = ObjectRules.isContainer(key) ? key.name() : key.namespace();
-        if (!key.group().isEmpty()
-                && open.get(key.qualifiedResource()) instanceof Incident definition) {
+        var definition = open.get(key.qualifiedResource());
+        if (!key.group().isEmpty() && definition != null) {
             group = key.qualifiedResource();
             open.put(dependents, definition);
         } else if (owned && !ObjectRules.isContainer(key) && isOpen(open.get(dependents), began)) {

@@ -267,9 +267,8 @@ public final class ObjectRestorer {
         var response = post(step, false);
         // The server takes a few seconds to serve the kind of a new definition.
         var deadline = Instant.now().plus(DEFINITION_TIMEOUT);
-        var defined =
-                definitions.get(ObjectRules.definition(step.key)) instanceof ObjectStep definition
-                        && definition.action == Action.CREATED;
+        var definition = definitions.get(ObjectRules.definition(step.key));
+        var defined = definition != null && definition.action == Action.CREATED;
         while (defined
                 && response.notFound()
                 && !response.body().at("/details/kind").asString("").equals("namespaces")
@@ -296,7 +295,8 @@ public final class ObjectRestorer {
 
     /// Names the configuration of a webhook that has rejected the object.
     private String explain(ObjectStep step, String error) throws InterruptedException {
-        if (!(FailedWebhook.find(api, error).orElse(null) instanceof FailedWebhook webhook)) {
+        var webhook = FailedWebhook.find(api, error).orElse(null);
+        if (webhook == null) {
             return error;
         }
         if (!webhook.namespace()
