@@ -191,6 +191,7 @@ class RecoveryStatusTest {
                 ArchiverHeartbeat.write(
                         cluster.state(), archiver(known, Optional.empty()), "", now.instant());
                 assertThat(RecoveryStatus.of(cluster, now).rpo()).hasSeconds(4);
+                assertThat(RecoveryStatus.of(cluster, now).restorable()).contains("revision 9 (");
             }
 
             var other = Optional.of(new LineageId("00000000000000c1-bb"));
@@ -206,7 +207,7 @@ class RecoveryStatusTest {
                 ArchiverStatus.State.STREAMING,
                 lineage,
                 9,
-                9,
+                lineage.isPresent() ? 9 : 0,
                 9,
                 currentAsOf,
                 0,
