@@ -12,6 +12,7 @@ import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -463,6 +464,11 @@ class AdoptionIT {
                                     ""));
 
             bare.succeed(adopt(etcd.adoptFlags(), store));
+            // Root copies the member's binaries at adoption.
+            if (Files.exists(cache)) {
+                Directories.delete(cache);
+            }
+            bare.succeed("backup", "now", "-c", "prod");
             bare.succeed(
                     "restore",
                     "run",

@@ -76,10 +76,7 @@ class OwnerChangesIT {
             assertThat(prod.restored("--latest")).isEqualTo(Map.of("own", "value"));
             var status = prod.status().expect(0);
             assertThat(status.out())
-                    .contains(
-                            "at least 2/3 healthy",
-                            "the health of m2 is unknown",
-                            "the health of m3 is unknown");
+                    .contains("at least 2/3 healthy", "the health of m2 and m3 is unknown");
             assertThat(status.err().replaceAll("\\s+", " "))
                     .contains("belongs to cluster", "is served by member");
         }
