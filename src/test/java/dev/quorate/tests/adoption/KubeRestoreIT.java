@@ -14,8 +14,11 @@ import dev.quorate.tests.hosts.ControlPlane;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +37,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Deletes and restores objects on a real control plane. Each test has its own namespace.
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class KubeRestoreIT {
     private static final JsonMapper JSON = new JsonMapper();
     private static final String PASSWORD = "correct-horse-2207";
@@ -181,6 +185,7 @@ class KubeRestoreIT {
 
     @Test
     @Tag("full")
+    @Order(1) // The plan lists only the ten largest incidents, so other tests would hide this one.
     void nameWithALineBreakStaysOneArgumentOnTheTimeline() throws Exception {
         var name = "x\nquorate version; touch X #";
         plane.kubectl("create", "namespace", "hostile");
@@ -683,9 +688,7 @@ class KubeRestoreIT {
         delete("namespace", "tenant");
 
         assertThat(run(incident("namespace tenant").path("restore").asString()).expect(0).err())
-                .containsPattern("create +tenant +serviceaccounts/robot");
-        delete("-n", "tenant", "serviceaccount/robot");
-        incident("serviceaccounts/robot in namespace tenant");
+                .containsPattern("robot +managed by a controller");
         assertThat(restore("serviceaccount/robot", "-n", "tenant", "--yes").expect(0).out())
                 .contains("Created 1 object");
     }
