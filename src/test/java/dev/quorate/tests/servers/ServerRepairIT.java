@@ -201,7 +201,7 @@ class ServerRepairIT {
                             .formatted(fleet.host(1).address(), fleet.host(2).address()));
             awaitStatus("prod-3 is partitioned from the leader");
             third.succeed("iptables -F; iptables -A INPUT -p tcp --dport 2379 -j DROP");
-            awaitStatus("prod-3 is running on host h3, but etcd is unreachable");
+            awaitStatus("prod-3 is running, but etcd is unreachable");
 
             third.kill();
             awaitStatus("replacing prod-3 after a grace period of 10m");
