@@ -24,6 +24,8 @@
         <module>etcd-manager</module>
         <module>backup</module>
         <module>restore</module>
+        <module>cli/app</module>
+        <module>cli/daemon</module>
         <module>cli/picocli</module>
         <module>cli</module>
         <module>src/test</module>
@@ -448,7 +450,7 @@
         <profile>
             <!-- Error Prone needs access to javac's internals, which .mvn/jvm.config grants to Maven's JVM. If that
                  JVM is not JDK 25, each module is compiled in a forked process, which takes 50% longer. -->
-            <id>checks-apart</id>
+            <id>forked-compiler</id>
             <activation>
                 <jdk>!25</jdk>
                 <property>

@@ -10,12 +10,12 @@
 
     <artifactId>quorate-cli</artifactId>
     <name>Quorate: command line</name>
-    <description>The application layer, the command line, the daemon and packaging.</description>
+    <description>The commands, the launcher and packaging.</description>
 
     <dependencies>
         <dependency>
             <groupId>dev.quorate</groupId>
-            <artifactId>quorate-restore</artifactId>
+            <artifactId>quorate-daemon</artifactId>
             <version>${project.version}</version>
         </dependency>
         <dependency>
@@ -27,35 +27,6 @@
             <groupId>org.slf4j</groupId>
             <artifactId>slf4j-simple</artifactId>
         </dependency>
-        <!-- Logging for the daemon, as text or JSON. Other commands use slf4j-simple, which starts faster. -->
-        <dependency>
-            <groupId>ch.qos.logback</groupId>
-            <artifactId>logback-classic</artifactId>
-        </dependency>
-        <!-- Formats the daemon's metrics for Prometheus. -->
-        <dependency>
-            <groupId>io.prometheus</groupId>
-            <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-        </dependency>
-        <!-- Computes the latency percentiles of load tests. -->
-        <dependency>
-            <groupId>org.hdrhistogram</groupId>
-            <artifactId>HdrHistogram</artifactId>
-        </dependency>
-        <!-- Renders the dashboard's templates, and refreshes its pages in the browser. -->
-        <dependency>
-            <groupId>gg.jte</groupId>
-            <artifactId>jte-runtime</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>org.webjars.npm</groupId>
-            <artifactId>htmx.org</artifactId>
-        </dependency>
-        <!-- Runs the daemon's scheduled jobs. -->
-        <dependency>
-            <groupId>org.quartz-scheduler</groupId>
-            <artifactId>quartz</artifactId>
-        </dependency>
     </dependencies>
 
     <properties>
@@ -65,41 +36,7 @@
     </properties>
 
     <build>
-        <resources>
-            <resource>
-                <directory>src/main/resources</directory>
-                <filtering>true</filtering>
-                <includes>
-                    <include>dev/quorate/app/version.txt</include>
-                </includes>
-            </resource>
-            <resource>
-                <directory>src/main/resources</directory>
-                <excludes>
-                    <exclude>dev/quorate/app/version.txt</exclude>
-                </excludes>
-            </resource>
-        </resources>
         <plugins>
-            <plugin>
-                <!-- Turns the dashboard's templates into Java sources, so that the compiler checks them. -->
-                <groupId>gg.jte</groupId>
-                <artifactId>jte-maven-plugin</artifactId>
-                <version>${jte.version}</version>
-                <executions>
-                    <execution>
-                        <goals>
-                            <goal>generate</goal>
-                        </goals>
-                        <configuration>
-                            <sourceDirectory>${project.basedir}/src/main/jte</sourceDirectory>
-                            <contentType>Html</contentType>
-                            <packageName>dev.quorate.web.pages</packageName>
-                            <trimControlStructures>true</trimControlStructures>
-                        </configuration>
-                    </execution>
-                </executions>
-            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-shade-plugin</artifactId>

@@ -64,12 +64,14 @@ class SuggestedCommandsTest {
                     "restore %s -c %s %s --as %s %s",
                     "restore %s -c %s --latest --as %s -f %s");
 
+    private static final List<String> MODULES = List.of("certs", "etcd-manager", "backup", "restore", "cli/app", "cli/daemon", "cli");
+
     @TempDir Path directory;
 
     @Test
     void everySuggestedCommandParses() throws IOException {
         var commands = new TreeSet<String>();
-        for (var module : List.of("certs", "etcd-manager", "backup", "restore", "cli")) {
+        for (var module : MODULES) {
             try (var files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (var file : files.filter(Files::isRegularFile).toList()) {
                     commands.addAll(commandsIn(Files.readString(file)));
@@ -91,7 +93,7 @@ class SuggestedCommandsTest {
     @Test
     void noMessageSuggestsSkippingThePromptOrInventsAReason() throws IOException {
         var unsafe = new TreeSet<String>();
-        for (var module : List.of("certs", "etcd-manager", "backup", "restore", "cli")) {
+        for (var module : MODULES) {
             try (var files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (var file : files.filter(Files::isRegularFile).toList()) {
                     if (!file.resolveSibling("").endsWith("demo")) {

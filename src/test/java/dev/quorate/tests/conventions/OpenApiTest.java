@@ -17,7 +17,7 @@ class OpenApiTest {
 
     @Test
     void documentMatchesTheResultRecords() throws IOException {
-        var file = root.resolve("cli/src/main/resources/dev/quorate/web/openapi.json");
+        var file = root.resolve("cli/daemon/src/main/resources/dev/quorate/web/openapi.json");
         var generated = OpenApi.generate().toPrettyString() + "\n";
         if ("apply".equals(System.getProperty("format"))) {
             Files.writeString(file, generated);

@@ -22,8 +22,7 @@ final class Repository {
                     "\\.backup",
                     "restore",
                     "\\.restore",
-                    "cli",
-                    "\\.(app|web|daemon|cli)");
+                    "cli/app", "\\.app", "cli/daemon", "\\.(web|daemon)", "cli", "\\.cli");
 
     private static final String TESTS = "src/test";
 

@@ -30,7 +30,7 @@ class DaemonConfigTest {
 
     @Test
     void readsTheExampleInTheReference() throws IOException {
-        var page = Files.readString(Path.of("../docs/reference/daemon-config.md"));
+        var page = Files.readString(Path.of("../../docs/reference/daemon-config.md"));
 
         var config = read(page.split("```(yaml)?", -1)[1]);
 

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 
 /// Checks that the metrics reference matches the metrics endpoint.
 class MetricsPageTest {
-    private static final Path PAGE = Path.of("../docs/reference/metrics.md");
+    private static final Path PAGE = Path.of("../../docs/reference/metrics.md");
     private static final Pattern ROW =
             Pattern.compile("(?m)^\\| `(\\w+)` \\| (\\w+) \\| (.*?) \\| (.*) \\|$");
     private static final Pattern CODE = Pattern.compile("`(\\w+)`");
@@ -54,7 +54,7 @@ class MetricsPageTest {
     @Test
     void alertRulesAndDashboardUseOnlyServedMetrics() throws IOException {
         var known = documented().keySet();
-        var files = Path.of("src/dist/monitoring");
+        var files = Path.of("../src/dist/monitoring");
         var rules =
                 Files.readString(files.resolve("quorate.rules.yml"))
                         + Files.readString(files.resolve("grafana-dashboard.json"));

@@ -30,6 +30,7 @@ final class HttpRelay implements AutoCloseable {
     private static final int IDLE_MILLIS = WebServer.RESPONSE_SECONDS * 1000;
 
     private final ServerSocket listener;
+    private final Thread acceptor;
     private final InetSocketAddress backend;
     private final Optional<ServerCertificate> certificate;
 
@@ -57,7 +58,7 @@ final class HttpRelay implements AutoCloseable {
                         address.getPort(), WebServer.MAX_CONNECTIONS, address.getAddress());
         this.backend = backend;
         this.certificate = certificate;
-        Thread.ofVirtual().name("http-relay").start(this::accept);
+        this.acceptor = Thread.ofVirtual().name("http-relay").start(this::accept);
     }
 
     int port() {
@@ -171,8 +172,13 @@ final class HttpRelay implements AutoCloseable {
     public void close() {
         try {
             listener.close();
+            // The JDK releases the port only when the thread in accept() has woken up.
+            acceptor.interrupt();
+            acceptor.join();
         } catch (IOException failed) {
             LOG.atDebug().log("cannot close the listener", failed);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 }

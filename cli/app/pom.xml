@@ -1,0 +1,46 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+    <modelVersion>4.0.0</modelVersion>
+    <parent>
+        <groupId>dev.quorate</groupId>
+        <artifactId>quorate</artifactId>
+        <version>0.1.0-SNAPSHOT</version>
+        <relativePath>../../pom.xml</relativePath>
+    </parent>
+
+    <artifactId>quorate-app</artifactId>
+    <name>Quorate: services</name>
+    <description>The use cases that the command line, the daemon and the dashboard share.</description>
+
+    <dependencies>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-restore</artifactId>
+            <version>${project.version}</version>
+        </dependency>
+        <!-- Computes the latency percentiles of load tests. -->
+        <dependency>
+            <groupId>org.hdrhistogram</groupId>
+            <artifactId>HdrHistogram</artifactId>
+        </dependency>
+    </dependencies>
+
+    <build>
+        <resources>
+            <resource>
+                <directory>src/main/resources</directory>
+                <filtering>true</filtering>
+                <includes>
+                    <include>dev/quorate/app/version.txt</include>
+                </includes>
+            </resource>
+            <resource>
+                <directory>src/main/resources</directory>
+                <excludes>
+                    <exclude>dev/quorate/app/version.txt</exclude>
+                </excludes>
+            </resource>
+        </resources>
+    </build>
+</project>
