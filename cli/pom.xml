@@ -130,6 +130,25 @@
     </build>
 
     <profiles>
+        <!-- The launcher builds without tests, and the test jars do not exist in such a build. -->
+        <profile>
+            <id>tests</id>
+            <activation>
+                <property>
+                    <name>!maven.test.skip</name>
+                </property>
+            </activation>
+            <dependencies>
+                <!-- A state directory and sample records for tests. -->
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-app</artifactId>
+                    <version>${project.version}</version>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+            </dependencies>
+        </profile>
         <profile>
             <!-- Builds a .deb and a .tar.gz in target, each with a Java runtime. -->
             <id>dist</id>

@@ -7,64 +7,72 @@ import java.util.Objects;
 
 /// An error that an operator must act on: what happened, what is unchanged, and what to do next.
 ///
-/// It is thrown where the remedy is known. The CLI prints it and exits with [Failure#exitCode()].
+/// It is created by [ErrorCode#error] where the remedy is known. The CLI prints it and exits with
+/// [Failure#exitCode()].
 public final class OperatorException extends RuntimeException {
-    private final Failure failure;
     private final ErrorCode code;
-    private final String unchanged;
-    private final String remedy;
-    private final Map<String, Object> details;
 
-    /// @param failure the category, which determines the exit code
-    /// @param problem the result and its cause, in lowercase and without a final period
-    /// @param unchanged a full sentence that says what was not changed
-    /// @param remedy the next commands or actions, one per line
-    public OperatorException(
-            Failure failure, ErrorCode code, String problem, String unchanged, String remedy) {
-        this(failure, code, problem, unchanged, remedy, null);
-    }
+    // Only a new copy is assigned to, so an instance never changes.
+    private Failure failure;
+    private @Nullable String unchanged;
+    private String remedy;
+    private Map<String, Object> details = Map.of();
 
-    public OperatorException(
-            Failure failure,
+    OperatorException(
             ErrorCode code,
             String problem,
-            String unchanged,
+            @Nullable String unchanged,
             String remedy,
-            @Nullable Throwable cause) {
-        this(failure, code, problem, unchanged, remedy, Map.of(), cause);
-    }
-
-    private OperatorException(
-            Failure failure,
-            ErrorCode code,
-            String problem,
-            String unchanged,
-            String remedy,
-            Map<String, Object> details,
             @Nullable Throwable cause) {
         super(problem, cause);
-        this.failure = failure;
         this.code = code;
+        this.failure = code.failure();
         this.unchanged = unchanged;
         this.remedy = remedy;
-        this.details = Map.copyOf(details);
     }
 
     /// Returns a copy with one entry for the `details` of the JSON error.
     ///
     /// @param value a string, number, list or record
     public OperatorException with(String name, Object value) {
-        return new OperatorException(
-                failure, code, problem(), unchanged, remedy, Map.of(name, value), getCause());
+        var copy = withProblem(problem());
+        copy.details = Map.of(name, value);
+        return copy;
+    }
+
+    public OperatorException withProblem(String problem) {
+        var copy = new OperatorException(code, problem, unchanged, remedy, getCause());
+        copy.setStackTrace(getStackTrace());
+        copy.failure = failure;
+        copy.details = details;
+        return copy;
     }
 
     public OperatorException withRemedy(String next) {
-        return new OperatorException(
-                failure, code, problem(), unchanged, next, details, getCause());
+        var copy = withProblem(problem());
+        copy.remedy = next;
+        return copy;
     }
 
-    public OperatorException withUnchanged(String as) {
-        return new OperatorException(failure, code, problem(), as, remedy, details, getCause());
+    public OperatorException withUnchanged(String sentences) {
+        var copy = withProblem(problem());
+        copy.unchanged = sentences;
+        return copy;
+    }
+
+    /// Returns a copy for an operation that has already had side effects.
+    ///
+    /// @param completed replaces "Nothing was changed."; a more specific statement is kept
+    public OperatorException after(String completed) {
+        return unchanged == null ? withUnchanged(completed) : this;
+    }
+
+    /// Returns a copy in another category than that of its code, for a problem that a safety check
+    /// found in advance or that lies in an argument.
+    public OperatorException as(Failure category) {
+        var copy = withProblem(problem());
+        copy.failure = category;
+        return copy;
     }
 
     public Failure failure() {
@@ -80,7 +88,7 @@ public final class OperatorException extends RuntimeException {
     }
 
     public String unchanged() {
-        return unchanged;
+        return unchanged == null ? "Nothing was changed." : unchanged;
     }
 
     public String remedy() {

@@ -73,7 +73,7 @@ public record CaRotation(ClusterPki pki) {
         } catch (NoSuchFileException _) {
             return Phase.NONE;
         } catch (IllegalArgumentException _) {
-            throw FileProblem.CERT_FILE_MISSING.at(
+            throw FileProblem.MISSING.at(
                     file("phase"), "is damaged", "restore the file from a copy");
         }
     }
@@ -132,12 +132,7 @@ public record CaRotation(ClusterPki pki) {
                                     || current == Phase.ROLLING_BACK;
                 };
         if (!allowed) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.CERT_ROTATION_PHASE,
-                    current.describe(),
-                    "Nothing was changed.",
-                    current.nextCommand(cluster));
+            throw ErrorCode.NOT_APPLICABLE.error(current.describe(), current.nextCommand(cluster));
         }
     }
 

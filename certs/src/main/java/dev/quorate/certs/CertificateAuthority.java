@@ -1,7 +1,6 @@
 package dev.quorate.certs;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 
@@ -80,7 +79,7 @@ public final class CertificateAuthority {
         var certificate = chain.getFirst();
         var usage = certificate.getKeyUsage();
         if (certificate.getBasicConstraints() < 0 || (usage != null && !usage[KEY_CERT_SIGN])) {
-            throw FileProblem.CERT_NOT_A_CA.at(
+            throw FileProblem.INVALID.at(
                     file,
                     "is not a CA certificate: %s is not allowed to sign certificates"
                             .formatted(certificate.getSubjectX500Principal()),
@@ -89,7 +88,7 @@ public final class CertificateAuthority {
         }
         if (certificate.getPublicKey() instanceof RSAKey rsa
                 && rsa.getModulus().bitLength() < RSA_BITS_MIN) {
-            throw FileProblem.CERT_CA_WEAK.at(
+            throw FileProblem.UNSAFE.at(
                     file,
                     "has an RSA key of %d bits; at least %d are required"
                             .formatted(rsa.getModulus().bitLength(), RSA_BITS_MIN),
@@ -139,9 +138,7 @@ public final class CertificateAuthority {
         var start = certificate.getNotBefore().toInstant();
         var end = certificate.getNotAfter().toInstant();
         if (now.isBefore(start) || !now.isBefore(end)) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.CERT_CA_EXPIRED,
+            throw ErrorCode.CERT_EXPIRED.error(
                     "the CA %s has expired or is not yet valid: it is valid from %s to %s, and the current time is %s"
                             .formatted(
                                     certificate.getSubjectX500Principal(),

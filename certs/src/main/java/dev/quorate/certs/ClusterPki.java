@@ -3,7 +3,6 @@ package dev.quorate.certs;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 
@@ -149,7 +148,7 @@ public final class ClusterPki {
     /// Opens a directory whose changes must go through `storage`.
     public static ClusterPki open(Path directory, Storage storage) {
         if (!Files.isDirectory(directory)) {
-            throw FileProblem.CERT_FILE_MISSING.at(
+            throw FileProblem.MISSING.at(
                     directory, "is missing", "restore the directory from a copy");
         }
         return new ClusterPki(directory, storage);
@@ -308,7 +307,7 @@ public final class ClusterPki {
                     Files.exists(file) ? Files.readAllLines(file, ISO_8859_1) : List.<String>of();
             return key.succeeding(lines.stream().map(VerifyingKey::parse).toList());
         } catch (IllegalArgumentException damaged) {
-            throw FileProblem.KEY_FORMAT.at(
+            throw FileProblem.INVALID.at(
                     file,
                     "is not a list of public keys",
                     "restore the file from a copy of the cluster's pki directory");
@@ -360,9 +359,7 @@ public final class ClusterPki {
         }
         var present = CertificateAuthority.load(directory).certificate();
         if (!present.equals(given.certificate())) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.CERT_CA_EXISTS,
+            throw ErrorCode.ALREADY_EXISTS.error(
                     "%s already contains a different CA (serial %s; the given CA has serial %s)"
                             .formatted(
                                     directory,
@@ -395,9 +392,7 @@ public final class ClusterPki {
 
     private static String checkedName(String what, String name) {
         if (!NAME.matcher(name).matches()) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.CERT_NAME_INVALID,
+            throw ErrorCode.USAGE.error(
                     "'%s' is not a valid name for a %s certificate".formatted(name, what),
                     "No certificate was issued.",
                     "use 1 to 63 letters, digits, '.', '_' or '-', starting with a letter or"

@@ -65,13 +65,13 @@ public record KeyPairDirectory(Path directory) {
     private Path generation() throws IOException {
         var current = directory.resolve(DurableWrite.CURRENT);
         if (!exists()) {
-            throw FileProblem.CERT_FILE_MISSING.at(
+            throw FileProblem.MISSING.at(
                     current,
                     "is missing",
                     "issue the certificate, or restore the directory from a copy");
         }
         if (!Files.isDirectory(current)) {
-            throw FileProblem.CERT_FILE_MISSING.at(
+            throw FileProblem.MISSING.at(
                     current,
                     "does not point to a directory",
                     "link it to one of the numbered directories next to it, or restore the"
@@ -103,13 +103,13 @@ public record KeyPairDirectory(Path directory) {
             return;
         }
         if (chain.stream().anyMatch(link -> PrivateKeys.match(key, link.getPublicKey()))) {
-            throw FileProblem.CERT_CHAIN_ORDER.at(
+            throw FileProblem.INVALID.at(
                     certificateFile,
                     "lists its certificates in the wrong order: the key does not match the first"
                             + " one",
                     "put the leaf certificate first, followed by its issuer");
         }
-        throw FileProblem.KEY_MISMATCH.at(
+        throw FileProblem.MISMATCH.at(
                 keyFile,
                 "does not match its certificate (%s, serial %s)"
                         .formatted(

@@ -30,7 +30,7 @@ final class PemFile {
     static List<X509Certificate> certificates(Path file) throws IOException {
         var blocks = blocks(file);
         if (blocks.stream().anyMatch(block -> block.label().endsWith(Pem.PRIVATE_KEY))) {
-            throw FileProblem.CERT_FILE_HOLDS_KEY.at(
+            throw FileProblem.UNSAFE.at(
                     file,
                     "contains a private key, but certificate files are public",
                     "move the PRIVATE KEY block to a separate file with mode 0600");
@@ -60,7 +60,7 @@ final class PemFile {
         var blocks = blocks(file);
         var mode = Files.getPosixFilePermissions(file);
         if (!OWNER_ONLY.containsAll(mode)) {
-            throw FileProblem.KEY_FILE_MODE.at(
+            throw FileProblem.UNSAFE.at(
                     file,
                     "is a private key that other users can access: its mode is "
                             + PosixFilePermissions.toString(mode),
@@ -81,7 +81,7 @@ final class PemFile {
             throw noBlock(file, Pem.PRIVATE_KEY);
         }
         if (keys.size() > 1) {
-            throw FileProblem.KEY_FILE_SEVERAL.at(
+            throw FileProblem.INVALID.at(
                     file,
                     "contains %d private keys".formatted(keys.size()),
                     "keep only the key that matches the certificate");
@@ -91,7 +91,7 @@ final class PemFile {
 
     private static PrivateKey privateKey(Path file, Pem.Block block) {
         if (block.label().startsWith("ENCRYPTED") || block.hasHeaders()) {
-            throw FileProblem.KEY_ENCRYPTED.at(
+            throw FileProblem.INVALID.at(
                     file,
                     "is encrypted, and keys with a passphrase are not supported",
                     "openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem  # decrypts the key"
@@ -99,7 +99,7 @@ final class PemFile {
         }
         return PrivateKeys.decode(block.label(), decode(file, block))
                 .orElseThrow(() ->
-                        FileProblem.KEY_FORMAT.at(
+                        FileProblem.INVALID.at(
                                 file,
                                 "contains a corrupt '%s' block, or a key that is not ECDSA, RSA or Ed25519"
                                         .formatted(block.label()),
@@ -112,7 +112,7 @@ final class PemFile {
             return (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(der);
         } catch (CertificateException e) {
-            throw FileProblem.CERT_FILE_DAMAGED.at(
+            throw FileProblem.INVALID.at(
                     file, "contains a corrupt certificate: " + e.getMessage(), RESTORE_REMEDY, e);
         }
     }
@@ -121,7 +121,7 @@ final class PemFile {
         try {
             return block.decode();
         } catch (IllegalArgumentException e) {
-            throw FileProblem.CERT_FILE_DAMAGED.at(
+            throw FileProblem.INVALID.at(
                     file,
                     "contains a %s block that is not base64".formatted(block.label()),
                     RESTORE_REMEDY,
@@ -132,10 +132,10 @@ final class PemFile {
     private static List<Pem.Block> blocks(Path file) throws IOException {
         var content = content(file);
         if (content.length == 0) {
-            throw FileProblem.CERT_FILE_EMPTY.at(file, "is empty", RESTORE_REMEDY);
+            throw FileProblem.INVALID.at(file, "is empty", RESTORE_REMEDY);
         }
         if (content[0] == DER_SEQUENCE) {
-            throw FileProblem.CERT_FILE_DER.at(
+            throw FileProblem.INVALID.at(
                     file,
                     "is binary (DER or PKCS#12), not PEM",
                     "convert it with `openssl x509 -inform der`, `openssl pkey -inform der` or"
@@ -146,17 +146,17 @@ final class PemFile {
 
     private static byte[] content(Path file) throws IOException {
         if (!Files.exists(file)) {
-            throw FileProblem.CERT_FILE_MISSING.at(
+            throw FileProblem.MISSING.at(
                     file,
                     Files.isSymbolicLink(file) ? "is a link to a missing file" : "is missing",
                     RESTORE_REMEDY);
         }
         if (!Files.isRegularFile(file)) {
-            throw FileProblem.CERT_FILE_NOT_REGULAR.at(
+            throw FileProblem.INVALID.at(
                     file, "is not a regular file", "replace it with the PEM file");
         }
         if (Files.size(file) > SIZE_MAX_BYTES) {
-            throw FileProblem.CERT_FILE_TOO_LARGE.at(
+            throw FileProblem.INVALID.at(
                     file,
                     "is too large: %d bytes, limit %d".formatted(Files.size(file), SIZE_MAX_BYTES),
                     "remove everything except the PEM blocks");
@@ -164,7 +164,7 @@ final class PemFile {
         try {
             return Files.readAllBytes(file);
         } catch (AccessDeniedException e) {
-            throw FileProblem.CERT_FILE_UNREADABLE.at(
+            throw FileProblem.UNREADABLE.at(
                     file,
                     "cannot be read: permission denied for user " + System.getProperty("user.name"),
                     "run the command as user " + Files.getOwner(file).getName(),
@@ -173,7 +173,7 @@ final class PemFile {
     }
 
     private static RuntimeException noBlock(Path file, String label) {
-        return FileProblem.CERT_FILE_NOT_PEM.at(
+        return FileProblem.INVALID.at(
                 file,
                 "has no complete '%s' block at the start of a line".formatted(label),
                 "check that the file is complete, in PEM format, and has no byte order mark");

@@ -42,7 +42,7 @@ public final class SigningKey {
         var key = PemFile.privateKey(file);
         if (!(key instanceof EdECPrivateKey edwards)
                 || !edwards.getParams().getName().equals("Ed25519")) {
-            throw FileProblem.KEY_FORMAT.at(
+            throw FileProblem.INVALID.at(
                     file,
                     "contains a key of type %s, not Ed25519".formatted(key.getAlgorithm()),
                     "restore the signing key from a copy of the cluster's pki directory");

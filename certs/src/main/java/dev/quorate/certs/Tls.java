@@ -142,7 +142,7 @@ public final class Tls {
                         .map(Path::of)
                         .or(() -> BUNDLES.stream().map(Path::of).filter(Files::exists).findFirst())
                         .orElseThrow(() ->
-                                FileProblem.CERT_FILE_MISSING.at(
+                                FileProblem.MISSING.at(
                                         Path.of(BUNDLES.getFirst()),
                                         "is missing, so no CA is trusted on this machine",
                                         "apt-get install ca-certificates  # or set SSL_CERT_FILE to"

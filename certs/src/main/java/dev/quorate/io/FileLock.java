@@ -43,14 +43,11 @@ public final class FileLock implements AutoCloseable {
 
     static FileLock of(Path file, Duration timeout) throws IOException {
         try {
-            return acquire(file, timeout, ErrorCode.STATE_DIR_BUSY, () -> {});
+            return acquire(file, timeout, () -> {});
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new OperatorException(
-                    Failure.INTERRUPTED,
-                    ErrorCode.INTERRUPTED,
+            throw ErrorCode.INTERRUPTED.error(
                     "interrupted while waiting for the lock " + file,
-                    "Nothing was changed.",
                     "run the same command again",
                     interrupted);
         }
@@ -59,23 +56,18 @@ public final class FileLock implements AutoCloseable {
     /// Waits until the lock is free and acquires it.
     ///
     /// @param whenBusy runs once, before waiting, if the lock is not free
-    /// @throws OperatorException [Failure#BUSY] with `code` after the timeout
-    public static FileLock acquire(Path file, Duration timeout, ErrorCode code, Runnable whenBusy)
+    /// @throws OperatorException [Failure#BUSY] after the timeout
+    public static FileLock acquire(Path file, Duration timeout, Runnable whenBusy)
             throws IOException, InterruptedException {
         var threads =
                 IN_PROCESS.computeIfAbsent(
                         file.toAbsolutePath().normalize(), _ -> new Semaphore(1));
-        var waited = await(threads::tryAcquire, file, timeout, code, whenBusy);
+        var waited = await(threads::tryAcquire, file, timeout, whenBusy);
         try {
             var channel =
                     FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             try {
-                await(
-                        () -> channel.tryLock() != null,
-                        file,
-                        timeout,
-                        code,
-                        waited ? () -> {} : whenBusy);
+                await(() -> channel.tryLock() != null, file, timeout, waited ? () -> {} : whenBusy);
                 return new FileLock(threads, channel);
             } catch (IOException | InterruptedException | RuntimeException failed) {
                 channel.close();
@@ -89,11 +81,7 @@ public final class FileLock implements AutoCloseable {
 
     /// Returns whether it had to wait.
     private static boolean await(
-            Await.Condition acquired,
-            Path file,
-            Duration timeout,
-            ErrorCode code,
-            Runnable whenBusy)
+            Await.Condition acquired, Path file, Duration timeout, Runnable whenBusy)
             throws IOException, InterruptedException {
         if (acquired.holds()) {
             return false;
@@ -102,12 +90,9 @@ public final class FileLock implements AutoCloseable {
         if (Await.until(timeout, acquired)) {
             return true;
         }
-        throw new OperatorException(
-                Failure.BUSY,
-                code,
+        throw ErrorCode.BUSY.error(
                 "cannot lock %s: another process has held the lock for more than %s"
                         .formatted(file, Text.duration(timeout)),
-                "Nothing was changed.",
                 "fuser -v '%s'  # shows that process; let it finish, or stop it".formatted(file));
     }
 

@@ -102,7 +102,7 @@ class CertificateAuthorityTest {
         assertThatThrownBy(() -> issue(LEAF_LIFE, caEnd))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CERT_CA_EXPIRED))
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CERT_EXPIRED))
                 .hasMessageContaining(caEnd.toString());
     }
 
@@ -159,7 +159,7 @@ class CertificateAuthorityTest {
         assertThatThrownBy(() -> CertificateAuthority.load(directory))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CERT_CA_WEAK))
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CREDENTIALS_UNSAFE))
                 .hasMessageContaining("1024 bits");
     }
 
@@ -172,7 +172,7 @@ class CertificateAuthorityTest {
                         OperatorException.class,
                         e -> {
                             assertThat(e.failure()).isEqualTo(Failure.BAD_INPUT);
-                            assertThat(e.code()).isEqualTo(ErrorCode.CERT_NOT_A_CA);
+                            assertThat(e.code()).isEqualTo(ErrorCode.CREDENTIALS_INVALID);
                         })
                 .hasMessageContaining(directory.resolve("cert.pem").toString());
     }

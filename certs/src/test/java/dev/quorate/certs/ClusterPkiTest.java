@@ -190,7 +190,7 @@ class ClusterPkiTest {
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         e -> {
-                            assertThat(e.code()).isEqualTo(ErrorCode.CERT_CA_EXISTS);
+                            assertThat(e.code()).isEqualTo(ErrorCode.ALREADY_EXISTS);
                             assertThat(e.remedy()).endsWith("quorate cluster destroy prod");
                         });
 
@@ -205,7 +205,7 @@ class ClusterPkiTest {
         assertThatThrownBy(() -> pki.issueClient(name, LEAF_LIFE, NOW))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CERT_NAME_INVALID));
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.USAGE));
         assertThatThrownBy(() -> pki.issueMember(name, Samples.LOOPBACK, LEAF_LIFE, NOW))
                 .isInstanceOf(OperatorException.class);
     }

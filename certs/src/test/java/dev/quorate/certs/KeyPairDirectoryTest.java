@@ -136,7 +136,7 @@ class KeyPairDirectoryTest {
     void reportsMissingPair() throws Exception {
         var nothing = new KeyPairDirectory(parent.resolve("missing"));
 
-        expect(nothing, ErrorCode.CERT_FILE_MISSING, "current", Failure.NOT_FOUND);
+        expect(nothing, ErrorCode.FILE_NOT_FOUND, "current", Failure.NOT_FOUND);
         assertThat(Files.exists(nothing.directory())).isFalse();
     }
 
@@ -145,7 +145,7 @@ class KeyPairDirectoryTest {
         Files.delete(files.directory().resolve("current"));
         Files.createSymbolicLink(files.directory().resolve("current"), Path.of("000099"));
 
-        expect(ErrorCode.CERT_FILE_MISSING, "does not point to a directory");
+        expect(ErrorCode.FILE_NOT_FOUND, "does not point to a directory");
     }
 
     @Test
@@ -153,75 +153,75 @@ class KeyPairDirectoryTest {
         for (var file : List.of(files.certificateFile(), files.keyFile(), files.trustedFile())) {
             files.write(identity);
             Files.delete(file);
-            expect(ErrorCode.CERT_FILE_MISSING, file.getFileName() + " is missing");
+            expect(ErrorCode.FILE_NOT_FOUND, file.getFileName() + " is missing");
         }
     }
 
     @Test
     void reportsEmptyFile() throws Exception {
         Files.write(files.keyFile(), new byte[0]);
-        expect(ErrorCode.CERT_FILE_EMPTY, "key.pem is empty");
+        expect(ErrorCode.CREDENTIALS_INVALID, "key.pem is empty");
     }
 
     @Test
     void reportsBinaryFile() throws Exception {
         Files.write(files.certificateFile(), identity.certificate().getEncoded());
-        expect(ErrorCode.CERT_FILE_DER, "cert.pem is binary");
+        expect(ErrorCode.CREDENTIALS_INVALID, "cert.pem is binary");
     }
 
     @Test
     void reportsDirectoryInPlaceOfFile() throws Exception {
         Files.delete(files.certificateFile());
         Files.createDirectory(files.certificateFile());
-        expect(ErrorCode.CERT_FILE_NOT_REGULAR, "cert.pem is not a regular file");
+        expect(ErrorCode.CREDENTIALS_INVALID, "cert.pem is not a regular file");
     }
 
     @Test
     void reportsOversizedFile() throws Exception {
         Files.write(files.certificateFile(), new byte[(1 << 20) + 1]);
-        expect(ErrorCode.CERT_FILE_TOO_LARGE, "1048577 bytes");
+        expect(ErrorCode.CREDENTIALS_INVALID, "1048577 bytes");
     }
 
     @Test
     void reportsEncryptedKeyInBothFormats() throws Exception {
         Files.writeString(files.keyFile(), block("ENCRYPTED PRIVATE KEY", "AAAA"));
-        expect(ErrorCode.KEY_ENCRYPTED, "key.pem is encrypted");
+        expect(ErrorCode.CREDENTIALS_INVALID, "key.pem is encrypted");
 
         Files.writeString(
                 files.keyFile(),
                 block(
                         "EC PRIVATE KEY",
                         "Proc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA"));
-        expect(ErrorCode.KEY_ENCRYPTED, "key.pem is encrypted");
+        expect(ErrorCode.CREDENTIALS_INVALID, "key.pem is encrypted");
     }
 
     @Test
     void reportsNonPkcs8Key() throws Exception {
         Files.writeString(files.keyFile(), block("RSA PRIVATE KEY", "AAAA"));
-        expect(ErrorCode.KEY_FORMAT, "RSA PRIVATE KEY");
+        expect(ErrorCode.CREDENTIALS_INVALID, "RSA PRIVATE KEY");
     }
 
     @Test
     void reportsCorruptKey() throws Exception {
         Files.writeString(files.keyFile(), block("PRIVATE KEY", "AAAA"));
-        expect(ErrorCode.KEY_FORMAT, "corrupt");
+        expect(ErrorCode.CREDENTIALS_INVALID, "corrupt");
 
         Files.writeString(files.keyFile(), block("PRIVATE KEY", "A?"));
-        expect(ErrorCode.CERT_FILE_DAMAGED, "not base64");
+        expect(ErrorCode.CREDENTIALS_INVALID, "not base64");
     }
 
     @Test
     void reportsMultipleKeys() throws Exception {
         var pem = Pem.encode(identity.key());
         Files.writeString(files.keyFile(), pem + pem);
-        expect(ErrorCode.KEY_FILE_SEVERAL, "2 private keys");
+        expect(ErrorCode.CREDENTIALS_INVALID, "2 private keys");
     }
 
     @Test
     void reportsKeyAccessibleToOtherUsers() throws Exception {
         for (var mode : List.of("rw-r--r--", "rw-r-----", "rw-----w-")) {
             Files.setPosixFilePermissions(files.keyFile(), PosixFilePermissions.fromString(mode));
-            expect(files, ErrorCode.KEY_FILE_MODE, mode, Failure.REFUSED);
+            expect(files, ErrorCode.CREDENTIALS_UNSAFE, mode, Failure.REFUSED);
         }
         Files.setPosixFilePermissions(
                 files.keyFile(), PosixFilePermissions.fromString("r--------"));
@@ -245,27 +245,27 @@ class KeyPairDirectoryTest {
     void reportsWrongChainOrder() throws Exception {
         var backwards = List.of(identity.trusted().getFirst(), identity.certificate());
         Files.writeString(files.certificateFile(), Pem.encode(backwards));
-        expect(ErrorCode.CERT_CHAIN_ORDER, "wrong order");
+        expect(ErrorCode.CREDENTIALS_INVALID, "wrong order");
     }
 
     @Test
     void reportsPrivateKeyInCertificateFile() throws Exception {
         Files.writeString(
                 files.certificateFile(), Pem.encode(identity.chain()) + Pem.encode(identity.key()));
-        expect(files, ErrorCode.CERT_FILE_HOLDS_KEY, "private key", Failure.REFUSED);
+        expect(files, ErrorCode.CREDENTIALS_UNSAFE, "private key", Failure.REFUSED);
     }
 
     @Test
     void reportsCorruptOrTruncatedCertificate() throws Exception {
         var pem = Pem.encode(identity.chain());
         Files.writeString(files.certificateFile(), pem.substring(0, pem.length() / 2));
-        expect(ErrorCode.CERT_FILE_NOT_PEM, "no complete 'CERTIFICATE' block");
+        expect(ErrorCode.CREDENTIALS_INVALID, "no complete 'CERTIFICATE' block");
 
         Files.writeString(files.certificateFile(), block("CERTIFICATE", "MIIB"));
-        expect(ErrorCode.CERT_FILE_DAMAGED, "corrupt certificate");
+        expect(ErrorCode.CREDENTIALS_INVALID, "corrupt certificate");
 
         Files.writeString(files.certificateFile(), "\uFEFF" + pem);
-        expect(ErrorCode.CERT_FILE_NOT_PEM, "no complete 'CERTIFICATE' block");
+        expect(ErrorCode.CREDENTIALS_INVALID, "no complete 'CERTIFICATE' block");
     }
 
     @Test

@@ -74,10 +74,7 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
         var unchanged = "Nothing was attempted.";
         var remedy = commandLine.getCommandSpec().qualifiedName() + " --help";
         if (wantsDocument(args)) {
-            print(
-                    new OperatorException(
-                            Failure.BAD_INPUT, ErrorCode.USAGE, message, unchanged, remedy),
-                    commandLine);
+            print(ErrorCode.USAGE.error(message, unchanged, remedy), commandLine);
         }
         var err = commandLine.getErr();
         err.println("error: " + printable(message));

@@ -1,10 +1,7 @@
 package dev.quorate.cli;
 
+import dev.quorate.app.TestState;
 import dev.quorate.cli.command.Environment;
-import dev.quorate.manager.spec.local.FreePorts;
-import dev.quorate.manager.spec.local.LocalClusterSpec;
-import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.ClusterRecord.State;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -13,9 +10,6 @@ import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 
 /// Runs the real command line in this process, non-interactively, with its own state directory.
 public record Shell(Path home, InstantSource clock) {
@@ -28,10 +22,7 @@ public record Shell(Path home, InstantSource clock) {
 
     public Environment environment() {
         return new Environment(
-                Map.of(
-                        "QUORATE_HOME", home.toString(),
-                        "QUORATE_CACHE", home.resolveSibling("cache").toString(),
-                        "PATH", System.getenv("PATH")),
+                new TestState(home).variables(),
                 false,
                 new BufferedReader(Reader.nullReader()),
                 clock);
@@ -39,12 +30,7 @@ public record Shell(Path home, InstantSource clock) {
 
     /// Registers a single-member cluster without starting it.
     public void register(String name) throws IOException {
-        var spec =
-                new LocalClusterSpec(FreePorts.of(home), Set.of())
-                        .create(name, 1, EtcdVersion.DEFAULT, home.resolve("data"));
-        try (var cluster = environment().app().clusters().prepare(spec, "", Optional.empty())) {
-            cluster.state().write(cluster.record().in(State.ACTIVE));
-        }
+        new TestState(home).register(name);
     }
 
     public Result run(String... arguments) {

@@ -1,7 +1,6 @@
 package dev.quorate.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.catalog.Manifest;
@@ -207,15 +206,12 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         var record = cluster.record();
         if (record.origin().isEmpty()
                 || finalCheckpoint(cluster).filter(known -> !known.matches(plan)).isPresent()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.OTHER_RESTORE_PENDING,
+            throw ErrorCode.UNFINISHED.error(
                     "cannot restore from %3$s: cluster %1$s is already being created from %2$s"
                             .formatted(
                                     cluster.name(),
                                     record.origin().isEmpty() ? "scratch" : record.origin(),
                                     origin(plan)),
-                    "Nothing was changed.",
                     "rerun the unfinished command, or discard the cluster:\n"
                             + "quorate cluster destroy "
                             + cluster.name());

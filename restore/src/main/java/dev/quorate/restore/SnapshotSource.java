@@ -1,8 +1,6 @@
 package dev.quorate.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -141,9 +139,7 @@ public final class SnapshotSource implements DataSource, Closeable {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
                 case SnapshotVerdict.Intact(var report) -> report;
                 case SnapshotVerdict.Corrupt(var findings) ->
-                        throw new OperatorException(
-                                Failure.MISMATCH,
-                                ErrorCode.SNAPSHOT_CORRUPT,
+                        throw ErrorCode.SNAPSHOT_CORRUPT.error(
                                 "cannot verify the restored members: %s is corrupt: %s"
                                         .formatted(file, findings.getFirst()),
                                 "The restored members were not changed.",

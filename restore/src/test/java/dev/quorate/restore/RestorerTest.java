@@ -209,8 +209,7 @@ class RestorerTest {
         decided.write(cluster.state());
 
         expectRefusal(ErrorCode.BACKUP_DAMAGED, plan);
-        expectRefusal(
-                ErrorCode.OTHER_RESTORE_PENDING, plan(new RestoreTarget.Latest(), shelf.base(40)));
+        expectRefusal(ErrorCode.UNFINISHED, plan(new RestoreTarget.Latest(), shelf.base(40)));
 
         assertThat(RestoreCheckpoint.read(cluster.state())).contains(decided);
     }

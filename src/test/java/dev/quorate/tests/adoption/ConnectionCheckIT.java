@@ -198,13 +198,11 @@ class ConnectionCheckIT {
         var client = mutual.spec().client().orElseThrow();
         assertRefused(
                 with(mutual.spec(), ca, client),
-                ErrorCode.SERVER_CERT_UNTRUSTED,
+                ErrorCode.TLS_FAILED,
                 "not signed by a CA in " + ca,
                 "CN=etcd-ca");
         assertRefused(
-                with(mutual.spec(), null, client),
-                ErrorCode.SERVER_CERT_UNTRUSTED,
-                "this machine trusts");
+                with(mutual.spec(), null, client), ErrorCode.TLS_FAILED, "this machine trusts");
     }
 
     @Test
@@ -224,7 +222,7 @@ class ConnectionCheckIT {
             etcd.restartWith("--listen-client-urls=" + url(etcd) + "," + other);
             assertRefused(
                     at(etcd.spec(), other),
-                    ErrorCode.SERVER_CERT_NAME,
+                    ErrorCode.TLS_FAILED,
                     "not valid for 127.0.0.2",
                     "localhost");
         }
@@ -255,11 +253,11 @@ class ConnectionCheckIT {
         try (var etcd = ExternalEtcd.start(version, directory, 1, Transport.MUTUAL_TLS)) {
             assertRefused(
                     with(etcd.spec(), etcd.caFile(), null),
-                    ErrorCode.CLIENT_CERT_REQUIRED,
+                    ErrorCode.TLS_FAILED,
                     "requires a client certificate");
             assertRefused(
                     with(etcd.spec(), etcd.caFile(), foreign),
-                    ErrorCode.CLIENT_CERT_REJECTED,
+                    ErrorCode.TLS_FAILED,
                     "rejected the client certificate " + foreign.certFile());
         }
     }
@@ -280,15 +278,19 @@ class ConnectionCheckIT {
         OpenSsl.run(
                 directory, "ec -aes128 -passout pass:secret -out sec1.key -in " + mutual.keyFile());
         assertRefused(
-                withKey(directory.resolve("pkcs8.key")), ErrorCode.KEY_ENCRYPTED, "is encrypted");
+                withKey(directory.resolve("pkcs8.key")),
+                ErrorCode.CREDENTIALS_INVALID,
+                "is encrypted");
         assertRefused(
-                withKey(directory.resolve("sec1.key")), ErrorCode.KEY_ENCRYPTED, "is encrypted");
+                withKey(directory.resolve("sec1.key")),
+                ErrorCode.CREDENTIALS_INVALID,
+                "is encrypted");
     }
 
     @Test
     void refusesMissingFiles() {
         var missing = directory.resolve("missing");
-        var code = ErrorCode.CREDENTIALS_UNREADABLE;
+        var code = ErrorCode.CREDENTIALS_INVALID;
         assertRefused(withKey(missing), code, "the key file " + missing + ": no such file");
         assertRefused(with(mutual.spec(), missing, null), code, "the CA file " + missing);
         assertRefused(
@@ -325,7 +327,7 @@ class ConnectionCheckIT {
     @Test
     void refusesHttpForTlsPort() {
         var http = url(mutual).toString().replace("https", "http");
-        var error = assertRefused(at(plain.spec(), http), ErrorCode.ENDPOINT_SCHEME, "expects TLS");
+        var error = assertRefused(at(plain.spec(), http), ErrorCode.TLS_FAILED, "expects TLS");
         assertThat(error.remedy()).contains(url(mutual).toString());
     }
 
@@ -333,8 +335,7 @@ class ConnectionCheckIT {
     void refusesHttpsForPlainPort() {
         var https = url(plain).toString().replace("http", "https");
         var error =
-                assertRefused(
-                        at(mutual.spec(), https), ErrorCode.ENDPOINT_SCHEME, "does not use TLS");
+                assertRefused(at(mutual.spec(), https), ErrorCode.TLS_FAILED, "does not use TLS");
         assertThat(error.remedy()).contains(url(plain).toString());
     }
 
@@ -355,7 +356,7 @@ class ConnectionCheckIT {
                     ErrorCode.LOGIN_FAILED,
                     "wrong user name or password",
                     "user root");
-            assertRefused(as(etcd.spec(), null), ErrorCode.LOGIN_REQUIRED, "no user was given");
+            assertRefused(as(etcd.spec(), null), ErrorCode.LOGIN_FAILED, "no user was given");
             assertRefused(reader, ErrorCode.ETCD_DENIED, "user reader does not have the root role");
 
             etcd.etcdctl("user", "grant-role", "reader", "root");
@@ -424,7 +425,7 @@ class ConnectionCheckIT {
 
     @Test
     void refusesEtcdBefore34() throws Exception {
-        assertStandInRefused(7, "3.3.27", ErrorCode.ETCD_TOO_OLD, "runs etcd 3.3.27");
+        assertStandInRefused(7, "3.3.27", ErrorCode.UNSUPPORTED_VERSION, "runs etcd 3.3.27");
     }
 
     /// kine sends empty headers and an emulated version (k3s-io/kine, `pkg/server`).

@@ -113,7 +113,7 @@ class NoexecIT {
         var backup =
                 run(WITHOUT_LIBRARY, "backup now -c dev -o json")
                         .expectRefusal(1, problem, "quorate doctor");
-        assertThat(backup.json().path("code").asString()).isEqualTo("NATIVE_LIBRARY_UNUSABLE");
+        assertThat(backup.json().path("code").asString()).isEqualTo("FAILED");
         assertThat(run(WITHOUT_LIBRARY, "doctor -o wide").expect(4).out()).contains(problem);
 
         var daemon = start(WITHOUT_LIBRARY, "daemon run --listen off");

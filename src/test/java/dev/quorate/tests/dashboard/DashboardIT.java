@@ -215,6 +215,6 @@ class DashboardIT {
         api.get("/clusters/{name}/activity?from=yesterday", 400);
         api.get("/clusters/{name}/activity?from=2999-01-01T00:00:00Z", 400);
         api.get("/clusters/{name}/restore-plan", 400);
-        assertThat(api.send("/clusters/shop/values").body()).contains("NO_SUCH_PATH");
+        assertThat(api.send("/clusters/shop/values").body()).contains("NOT_FOUND");
     }
 }

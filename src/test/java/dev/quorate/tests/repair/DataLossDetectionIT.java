@@ -111,7 +111,7 @@ class DataLossDetectionIT {
         var record = disk.hideRecord();
         var volume = unmounted(disk);
 
-        var decision = fixture.awaitRefusal("RECORD_MISSING");
+        var decision = fixture.awaitRefusal("RECORD_MISMATCH");
         assertThat(decision.path("remedy").asString()).contains("quorate member replace");
 
         disk.unhide(volume);

@@ -379,7 +379,7 @@ chmod +x /usr/local/bin/stat
                         .formatted(first, DATA));
 
         assertThat(ssh.quarantine(host(), "second").orElseThrow().text()).isEqualTo(first);
-        assertRefused(ErrorCode.QUARANTINE_NOT_FOUND, () -> ssh.purgeQuarantined(host(), ".."));
+        assertRefused(ErrorCode.NOT_FOUND, () -> ssh.purgeQuarantined(host(), ".."));
         ssh.purgeQuarantined(host(), ssh.listQuarantined(host()).getFirst().name());
         assertThat(server.succeed("ls -A " + DATA)).isEmpty();
     }

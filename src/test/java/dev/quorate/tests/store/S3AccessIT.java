@@ -95,7 +95,7 @@ class S3AccessIT {
         try (var store = open(server.endpoint(), "backups", unknown, Optional.empty(), true)) {
             assertFails(
                     () -> store.find(new ObjectKey("a")),
-                    ErrorCode.STORE_KEY_UNKNOWN,
+                    ErrorCode.STORE_LOGIN_FAILED,
                     "AWS_ACCESS_KEY_ID");
         }
         try (var store = open(server.endpoint(), "backups", wrong, Optional.empty(), true)) {
@@ -105,7 +105,7 @@ class S3AccessIT {
                                     new ObjectKey("a"),
                                     ObjectSource.of(new byte[] {1}),
                                     PutCondition.IF_ABSENT),
-                    ErrorCode.STORE_SECRET_WRONG,
+                    ErrorCode.STORE_LOGIN_FAILED,
                     "AWS_SECRET_ACCESS_KEY");
         }
     }
@@ -113,13 +113,9 @@ class S3AccessIT {
     @Test
     void reportsMissingBucket() throws Exception {
         try (var store = open(server.endpoint(), "absent", VALID_KEYS, Optional.empty(), true)) {
-            assertFails(() -> store.list(""), ErrorCode.STORE_BUCKET_MISSING, "no bucket absent");
-            assertFails(
-                    () -> store.find(new ObjectKey("a")), ErrorCode.STORE_BUCKET_MISSING, "absent");
-            assertFails(
-                    () -> store.delete(new ObjectKey("a")),
-                    ErrorCode.STORE_BUCKET_MISSING,
-                    "absent");
+            assertFails(() -> store.list(""), ErrorCode.STORE_MISSING, "no bucket absent");
+            assertFails(() -> store.find(new ObjectKey("a")), ErrorCode.STORE_MISSING, "absent");
+            assertFails(() -> store.delete(new ObjectKey("a")), ErrorCode.STORE_MISSING, "absent");
         }
     }
 
@@ -140,7 +136,7 @@ class S3AccessIT {
 
         try (var output = process.inputReader()) {
             assertThat(StoreProcess.line(output, "REFUSED").orElse("no refusal"))
-                    .contains("STORE_NO_CREDENTIALS", "no credentials found for S3 at");
+                    .contains("STORE_LOGIN_FAILED", "no credentials found for S3 at");
         } finally {
             process.destroyForcibly().waitFor();
         }
@@ -150,17 +146,14 @@ class S3AccessIT {
     void distinguishesRefusedConnectionFromUnknownHost() throws Exception {
         var closedPort = URI.create("http://127.0.0.1:" + unusedPort());
         try (var store = open(closedPort, Optional.empty())) {
-            assertFails(
-                    () -> store.list(""),
-                    ErrorCode.STORE_CONNECTION_REFUSED,
-                    closedPort.toString());
+            assertFails(() -> store.list(""), ErrorCode.STORE_UNREACHABLE, closedPort.toString());
         }
         var unknown = URI.create("http://store.invalid:9000");
         try (var store = open(unknown, Optional.empty())) {
-            assertFails(() -> store.list(""), ErrorCode.STORE_HOST_UNKNOWN, "store.invalid");
+            assertFails(() -> store.list(""), ErrorCode.STORE_UNREACHABLE, "store.invalid");
         }
         try (var store = open(unknown, "backups", VALID_KEYS, Optional.empty(), false)) {
-            assertFails(() -> store.list(""), ErrorCode.STORE_HOST_UNKNOWN, "--s3-path-style");
+            assertFails(() -> store.list(""), ErrorCode.STORE_UNREACHABLE, "--s3-path-style");
         }
     }
 
@@ -185,10 +178,10 @@ class S3AccessIT {
     @Test
     void rejectsUntrustedCertificateAndWrongHostName() throws Exception {
         try (var store = open(tls.endpoint(), Optional.empty())) {
-            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_UNTRUSTED, "--s3-ca");
+            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_FAILED, "--s3-ca");
         }
         try (var store = open(tls.endpoint("localhost"), Optional.of(certificate.pemFile()))) {
-            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_NAME, "localhost");
+            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_FAILED, "localhost");
         }
     }
 
@@ -196,7 +189,7 @@ class S3AccessIT {
     void reportsTlsMismatchBetweenSchemeAndPort() throws Exception {
         var plainPort = URI.create("https://127.0.0.1:" + server.endpoint().getPort());
         try (var store = open(plainPort, Optional.empty())) {
-            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_MISSING, "does not use TLS");
+            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_FAILED, "does not use TLS");
         }
         var tlsPort = URI.create("http://127.0.0.1:" + tls.endpoint().getPort());
         try (var store = open(tlsPort, Optional.empty())) {
@@ -217,7 +210,7 @@ class S3AccessIT {
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             failure -> {
-                                assertThat(failure.code()).isEqualTo(ErrorCode.STORE_CA_UNREADABLE);
+                                assertThat(failure.code()).isEqualTo(ErrorCode.CONFIG_INVALID);
                                 assertThat(failure.failure()).isEqualTo(Failure.BAD_INPUT);
                                 assertThat(failure.problem()).contains(file.toString());
                             });

@@ -218,7 +218,11 @@ class S3FaultsIT {
         try (var store = open()) {
             proxy.setBehavior(_ -> new Action.Answer(503, "SlowDown"));
 
-            assertFails(() -> store.list(""), ErrorCode.STORE_BUSY, "503 SlowDown", "3 attempts");
+            assertFails(
+                    () -> store.list(""),
+                    ErrorCode.STORE_UNREACHABLE,
+                    "503 SlowDown",
+                    "3 attempts");
         }
     }
 
@@ -230,7 +234,7 @@ class S3FaultsIT {
         try (var store = open(2, forever, Duration.ofMillis(500), forever)) {
             proxy.setBehavior(_ -> new Action.Hang());
 
-            assertFails(() -> store.find(KEY), ErrorCode.STORE_TIMEOUT, "timed out");
+            assertFails(() -> store.find(KEY), ErrorCode.STORE_UNREACHABLE, "timed out");
         }
     }
 
@@ -401,7 +405,7 @@ class S3FaultsIT {
     @ParameterizedTest
     @CsvSource({
         "GET, list-type, AccessDenied, STORE_DENIED, grant s3:ListBucket on arn:aws:s3:::backups",
-        "GET, list-type, ExpiredToken, STORE_TOKEN_EXPIRED, AWS_SESSION_TOKEN",
+        "GET, list-type, ExpiredToken, STORE_LOGIN_FAILED, AWS_SESSION_TOKEN",
         "DELETE, prod, AccessDenied, STORE_DENIED, grant s3:DeleteObject on arn:aws:s3:::backups/",
         "GET, prod, AccessDenied, STORE_DENIED, grant s3:GetObject on arn:aws:s3:::backups/",
     })
@@ -434,7 +438,7 @@ class S3FaultsIT {
 
         assertFails(
                 () -> open().list(""),
-                ErrorCode.STORE_CLOCK_SKEW,
+                ErrorCode.STORE_LOGIN_FAILED,
                 "behind the clock of",
                 "synchronize this machine's clock");
     }
@@ -445,8 +449,7 @@ class S3FaultsIT {
                 new Action.Answer(
                         301, "PermanentRedirect", List.of("x-amz-bucket-region: eu-west-3")));
 
-        assertFails(
-                () -> open().list(""), ErrorCode.STORE_REGION_WRONG, "--s3-region to eu-west-3");
+        assertFails(() -> open().list(""), ErrorCode.STORE_MISSING, "--s3-region to eu-west-3");
     }
 
     @Test
@@ -457,7 +460,7 @@ class S3FaultsIT {
                         "TemporaryRedirect",
                         List.of("Location: " + server.endpoint() + "/backups")));
 
-        assertFails(() -> open().list(""), ErrorCode.STORE_REGION_WRONG, "307");
+        assertFails(() -> open().list(""), ErrorCode.STORE_MISSING, "307");
     }
 
     /// S3 answers both GET and HEAD with 400 for an object that has a customer's key (SSE-C).

@@ -1,7 +1,6 @@
 package dev.quorate.backup.archiver;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.ChangeLog;
@@ -44,9 +43,7 @@ public record ArchiverSetup(
     void requireSameCluster(long clusterId, LineageId archived) {
         var found = "%016x".formatted(clusterId);
         if (!found.equals(archived.clusterId())) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.FOREIGN_CLUSTER,
+            throw ErrorCode.FOREIGN_CLUSTER.error(
                     "cannot archive: the members report cluster ID %s, but the archive belongs to cluster ID %s"
                             .formatted(found, archived.clusterId()),
                     "No changes from these members were archived.",

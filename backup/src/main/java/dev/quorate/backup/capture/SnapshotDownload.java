@@ -1,7 +1,6 @@
 package dev.quorate.backup.capture;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest.Source;
 import dev.quorate.backup.format.TransferListener;
@@ -131,9 +130,7 @@ final class SnapshotDownload {
             Collections.rotate(members, -1);
         }
         throw corruptSource.orElseGet(() ->
-                new OperatorException(
-                        Failure.FAILED,
-                        ErrorCode.NO_SNAPSHOT,
+                ErrorCode.NO_SNAPSHOT.error(
                         String.join("; ", warnings),
                         NO_BACKUP,
                         "quorate cluster status -c %s  # check the members\nrepeat the command"
@@ -207,9 +204,7 @@ final class SnapshotDownload {
     }
 
     private OperatorException corrupt(Source source, String why) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.SNAPSHOT_CORRUPT,
+        return ErrorCode.SNAPSHOT_CORRUPT.error(
                 "the snapshot from member %s is corrupt: %s".formatted(source.name(), why),
                 "The snapshot was not uploaded. Existing backups are unchanged.",
                 "repeat the command\n%s  # if it fails again, the member's data is corrupt"

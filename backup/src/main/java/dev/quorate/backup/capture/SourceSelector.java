@@ -1,7 +1,6 @@
 package dev.quorate.backup.capture;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
@@ -43,16 +42,15 @@ public final class SourceSelector {
 
     private static OperatorException none(ClusterView view, String cluster) {
         var answered = !view.answers().isEmpty();
-        return new OperatorException(
-                answered ? Failure.REFUSED : Failure.CLUSTER_UNREACHABLE,
-                answered ? ErrorCode.NO_QUORUM : ErrorCode.CLUSTER_UNREACHABLE,
-                answered
-                        ? "cannot back up cluster %s: it has no quorum (%s), so a member's data may be stale"
-                                .formatted(cluster, view.quorum())
-                        : "cannot back up cluster %s: no member is reachable%s"
-                                .formatted(cluster, view.endpointProblem()),
-                "No backup was taken. Existing backups are unchanged.",
-                "quorate cluster %s -c %s"
-                        .formatted(view.hosts().isEmpty() ? "status" : "apply", cluster));
+        return (answered ? ErrorCode.NO_QUORUM : ErrorCode.CLUSTER_UNREACHABLE)
+                .error(
+                        answered
+                                ? "cannot back up cluster %s: it has no quorum (%s), so a member's data may be stale"
+                                        .formatted(cluster, view.quorum())
+                                : "cannot back up cluster %s: no member is reachable%s"
+                                        .formatted(cluster, view.endpointProblem()),
+                        "No backup was taken. Existing backups are unchanged.",
+                        "quorate cluster %s -c %s"
+                                .formatted(view.hosts().isEmpty() ? "status" : "apply", cluster));
     }
 }

@@ -1,7 +1,6 @@
 package dev.quorate.backup.catalog;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.store.ObjectKey;
@@ -30,9 +29,7 @@ public record BackupCorruption(ObjectKey object, String problem, OptionalLong at
     /// @param alternative another backup with no known problems
     public OperatorException exception(
             BackupId id, String cluster, Optional<BackupId> alternative) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.BACKUP_DAMAGED,
+        return ErrorCode.BACKUP_DAMAGED.error(
                 "backup %s is corrupt: %s".formatted(id, text()),
                 "Nothing was written, and the backup store was not changed.",
                 alternative

@@ -115,12 +115,9 @@ public record Catalog(
     }
 
     private OperatorException missing(String text) {
-        return new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.NO_SUCH_BACKUP,
+        return ErrorCode.NO_SUCH_BACKUP.error(
                 "backup '%s' not found: cluster %s has %s"
                         .formatted(text, cluster, Text.count(backups.size(), "backup")),
-                "Nothing was changed.",
                 "quorate backup list -c " + cluster);
     }
 
@@ -130,16 +127,13 @@ public record Catalog(
                         .limit(CANDIDATES_MAX)
                         .map(backup -> backup.id().toString())
                         .collect(Collectors.joining(", "));
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.AMBIGUOUS_BACKUP,
+        return ErrorCode.USAGE.error(
                 "backup ID '%s' is ambiguous: it matches %s: %s%s"
                         .formatted(
                                 text,
                                 Text.count(found.size(), "backup"),
                                 some,
                                 found.size() > CANDIDATES_MAX ? ", ..." : ""),
-                "Nothing was changed.",
                 "repeat the command with the full backup ID");
     }
 }

@@ -32,9 +32,7 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
     ///   [Failure#MISMATCH] if it is corrupt or belongs to another backup
     public void require(AgeIdentities identities) {
         if (!identities.any()) {
-            throw new OperatorException(
-                    Failure.WRONG_KEY,
-                    ErrorCode.IDENTITY_NEEDED,
+            throw ErrorCode.IDENTITY_NEEDED.error(
                     "cannot decrypt backup %s without an identity: it is encrypted for %s"
                             .formatted(manifest.id(), recipients()),
                     "Nothing was read or written.",
@@ -50,9 +48,7 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
         } catch (DecryptionException failure) {
             throw switch (failure.reason()) {
                 case WRONG_IDENTITY ->
-                        new OperatorException(
-                                Failure.WRONG_KEY,
-                                ErrorCode.WRONG_IDENTITY,
+                        ErrorCode.WRONG_IDENTITY.error(
                                 "cannot decrypt backup %s with the given identities: it is encrypted for %s"
                                         .formatted(manifest.id(), recipients()),
                                 "Nothing was read or written.",
@@ -77,9 +73,7 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
     }
 
     private OperatorException corrupt(String why) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.KEY_CHECK_DAMAGED,
+        return ErrorCode.BACKUP_DAMAGED.error(
                 "the key check value in the manifest of backup %s is corrupt: %s"
                         .formatted(manifest.id(), why),
                 "Nothing was read or written.",

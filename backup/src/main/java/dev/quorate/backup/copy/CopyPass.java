@@ -3,8 +3,6 @@ package dev.quorate.backup.copy;
 import com.google.common.io.ByteStreams;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.DigestingInput;
@@ -83,9 +81,7 @@ final class CopyPass {
                     .forEach(at -> present.put(at.key().text(), at.bytes()));
         }
         if (present.size() > TARGET_OBJECTS_MAX) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.COPY_TARGET_TOO_LARGE,
+            throw ErrorCode.UNSAFE.error(
                     "the target has more than %d objects of cluster %s"
                             .formatted(TARGET_OBJECTS_MAX, layout.cluster()),
                     "Nothing was copied.",
@@ -215,9 +211,7 @@ final class CopyPass {
         if (!matches(target, key, expected)) {
             // Otherwise the next run would take the object for a complete copy.
             target.delete(key);
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.UPLOAD_MISMATCH,
+            throw ErrorCode.UPLOAD_MISMATCH.error(
                     "the target did not return the bytes written to " + key,
                     "The source is unchanged, and the objects copied so far are kept.",
                     "check the target, then run the same command again");

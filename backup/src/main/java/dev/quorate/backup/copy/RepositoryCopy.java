@@ -120,9 +120,7 @@ public record RepositoryCopy(
         } catch (OperatorException failed) {
             throw failed.code() != ErrorCode.STORE_OF_ANOTHER_CLUSTER
                     ? failed
-                    : new OperatorException(
-                            Failure.REFUSED,
-                            failed.code(),
+                    : ErrorCode.STORE_OF_ANOTHER_CLUSTER.error(
                             "folder %s in the target belongs to another cluster".formatted(cluster),
                             "Nothing was copied.",
                             "choose another directory or prefix for the copy",

@@ -9,7 +9,6 @@ import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
 import com.google.common.hash.Hashing;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import java.io.FilterInputStream;
@@ -102,12 +101,7 @@ public final class AgeIdentities {
     }
 
     private static OperatorException refused(String problem, String remedy) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.IDENTITY_INVALID,
-                problem,
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.CREDENTIALS_INVALID.error(problem, remedy);
     }
 
     /// Returns the public keys of these identities.

@@ -5,7 +5,6 @@ import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFac
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import java.io.IOException;
@@ -60,11 +59,8 @@ public record AgeRecipients(List<String> texts) {
             try {
                 writers.add(X25519RecipientStanzaWriterFactory.newRecipientStanzaWriter(text));
             } catch (GeneralSecurityException | IllegalArgumentException wrong) {
-                throw new OperatorException(
-                        Failure.BAD_INPUT,
-                        ErrorCode.RECIPIENT_INVALID,
+                throw ErrorCode.USAGE.error(
                         "'%s' is not an age X25519 recipient".formatted(text),
-                        "Nothing was changed.",
                         "use the public key from age-keygen: age1 followed by 58 letters and"
                                 + " digits",
                         wrong);

@@ -49,7 +49,6 @@ public record ForeignSnapshot(
         Optional<String> entry,
         Instant modified,
         SnapshotReport report) {
-    private static final String UNCHANGED = "Nothing was changed.";
 
     /// Unpacks the file if necessary and verifies it. The file itself is only read.
     ///
@@ -59,12 +58,8 @@ public record ForeignSnapshot(
             Path file, TemporaryDirectory temporary, TransferListener listener)
             throws IOException, InterruptedException {
         if (Files.notExists(file)) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.FILE_NOT_FOUND,
-                    file + " does not exist",
-                    UNCHANGED,
-                    "check the path, then run the command again");
+            throw ErrorCode.FILE_NOT_FOUND.error(
+                    file + " does not exist", "check the path, then run the command again");
         }
         var database = file;
         try {
@@ -123,37 +118,25 @@ public record ForeignSnapshot(
                                 : "at byte %d of the unpacked snapshot";
         return switch (category) {
             case FOREIGN ->
-                    new OperatorException(
-                            Failure.BAD_INPUT,
-                            ErrorCode.NOT_A_SNAPSHOT,
+                    ErrorCode.NOT_A_SNAPSHOT.error(
                             "%s is not an etcd snapshot: %s".formatted(file, finding.detail()),
-                            UNCHANGED,
                             formats + rescue(file));
             case UNSUPPORTED ->
-                    new OperatorException(
-                            Failure.BAD_INPUT,
-                            ErrorCode.SNAPSHOT_UNSUPPORTED,
-                            "cannot read %s: %s".formatted(file, finding.detail()),
-                            UNCHANGED,
-                            formats);
+                    ErrorCode.NOT_A_SNAPSHOT.error(
+                            "cannot read %s: %s".formatted(file, finding.detail()), formats);
             case UNSTABLE ->
-                    new OperatorException(
-                            Failure.FAILED,
-                            ErrorCode.CHANGED_ON_DISK,
+                    ErrorCode.FAILED.error(
                             "cannot verify %s: %s".formatted(file, finding.detail()),
-                            UNCHANGED,
                             "cp %s copy.db  # then use the copy"
                                     .formatted(ShellText.quoted(file.toString())));
             case TRUNCATED, CORRUPT ->
-                    new OperatorException(
-                                    Failure.MISMATCH,
-                                    ErrorCode.SNAPSHOT_CORRUPT,
+                    ErrorCode.SNAPSHOT_CORRUPT
+                            .error(
                                     "%s is damaged %s: %s"
                                             .formatted(
                                                     file,
                                                     place.formatted(finding.offset()),
                                                     finding.detail()),
-                                    UNCHANGED,
                                     "copy the file again from its source, or use another snapshot"
                                             + rescue(file))
                             .with("offset", finding.offset());
@@ -209,12 +192,9 @@ public record ForeignSnapshot(
     /// @throws OperatorException [Failure#REFUSED] if no supported etcd could restore the file
     public Draft draft(String clusterUid, AgeRecipients recipients, String toolVersion) {
         if (release(etcdVersion()).isEmpty()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.VERSION_SKEW,
+            throw ErrorCode.UNSUPPORTED_VERSION.error(
                     "%s was written by etcd %s, which is not supported"
                             .formatted(file, etcdVersion()),
-                    UNCHANGED,
                     "restore the file with the tools of etcd " + etcdVersion());
         }
         var source =

@@ -1,8 +1,6 @@
 package dev.quorate.backup.foreign;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
 
@@ -46,12 +44,9 @@ public final class TemporaryDirectory implements AutoCloseable {
         long reserve = Math.clamp(disk.getTotalSpace() / 10, RESERVE_BYTES_MIN, RESERVE_BYTES_MAX);
         if (disk.getUsableSpace() < bytes + reserve) {
             var parent = Objects.requireNonNull(directory.getParent());
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.SCRATCH_SPACE,
+            throw ErrorCode.SCRATCH_SPACE.error(
                     "not enough space in %s: a copy of the snapshot would leave less than %s free"
                             .formatted(parent, Text.size(reserve)),
-                    "Nothing was changed.",
                     "free up space in " + parent);
         }
     }

@@ -1,7 +1,6 @@
 package dev.quorate.backup.format;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
@@ -62,12 +61,10 @@ public record ScratchDirectory(Path directory) {
     public void requireSpace(long bytes) throws IOException {
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < bytes) {
-            throw new OperatorException(
-                            Failure.REFUSED,
-                            ErrorCode.SCRATCH_SPACE,
+            throw ErrorCode.SCRATCH_SPACE
+                    .error(
                             "not enough space in %s: %s free, %s required"
                                     .formatted(directory, Text.size(free), Text.size(bytes)),
-                            "Nothing was changed.",
                             "free up space in " + directory)
                     .with("requiredBytes", bytes);
         }

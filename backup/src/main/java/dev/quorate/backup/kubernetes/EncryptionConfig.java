@@ -1,7 +1,6 @@
 package dev.quorate.backup.kubernetes;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 
@@ -92,11 +91,8 @@ public final class EncryptionConfig {
     }
 
     private static OperatorException invalid(Path file, String reason) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.KEY_FORMAT,
+        return ErrorCode.CREDENTIALS_INVALID.error(
                 "cannot use --encryption-config %s: %s".formatted(file, reason),
-                "Nothing was changed.",
                 "pass the file that --encryption-provider-config of kube-apiserver names");
     }
 

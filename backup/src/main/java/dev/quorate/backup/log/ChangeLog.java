@@ -336,9 +336,7 @@ public final class ChangeLog {
     ///   [ErrorCode#SPOOL_DAMAGED] if the local file has changed
     public void publish(LocalSegment segment) throws IOException, InterruptedException {
         if (!publish(segment, PutCondition.IF_ABSENT) && !publish(segment, PutCondition.ALWAYS)) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.UPLOAD_MISMATCH,
+            throw ErrorCode.UPLOAD_MISMATCH.error(
                     "upload failed the read-back check: the backup store did not return the bytes"
                             + " written to "
                             + layout.segment(segment.lineage(), segment.name()),
@@ -386,9 +384,7 @@ public final class ChangeLog {
     }
 
     private static OperatorException damaged(LocalSegment segment) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.SPOOL_DAMAGED,
+        return ErrorCode.SPOOL_DAMAGED.error(
                 "cannot upload segment %s: the local file is missing or corrupt"
                         .formatted(segment.file()),
                 "The segment was not uploaded. Its changes will be fetched again if the cluster is"

@@ -107,9 +107,7 @@ public final class BackupDeleter {
     }
 
     private OperatorException retainedMissing(Manifest retainedBackup, int removed) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.RETAINED_BACKUP_MISSING,
+        return ErrorCode.UNSAFE.error(
                 "pruning stopped: backup %s should be retained but is missing from the backup store"
                         .formatted(retainedBackup.id()),
                 "Pruning stopped after deleting %s.".formatted(Text.count(removed, "older object")),

@@ -377,9 +377,7 @@ public final class BackupRepository {
         store.put(holdKey(manifest), ObjectSource.of(content), PutCondition.ALWAYS);
         if (!complete(manifest)) {
             store.delete(holdKey(manifest));
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.BACKUP_REMOVED,
+            throw ErrorCode.NO_SUCH_BACKUP.error(
                     "cannot hold backup %s: it was deleted in the meantime"
                             .formatted(manifest.id()),
                     "No other backup was changed.",

@@ -1,7 +1,6 @@
 package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
@@ -250,14 +249,12 @@ public final class Escrow {
             if (damaged instanceof DecryptionException failed
                     && failed.reason() == DecryptionException.Reason.WRONG_IDENTITY) {
                 throw refused(
-                        Failure.WRONG_KEY,
                         ErrorCode.WRONG_IDENTITY,
                         "it is encrypted for other recipients",
                         "pass the identity of an escrow recipient with --identity FILE; it usually"
                                 + " differs from the identity of the backups");
             }
             throw refused(
-                    Failure.MISMATCH,
                     ErrorCode.ESCROW_DAMAGED,
                     Text.printable(Objects.toString(damaged.getMessage(), "it is corrupt")),
                     "restore the object from a copy or an earlier version, then run the same"
@@ -265,7 +262,6 @@ public final class Escrow {
         }
         if (!trusted.contains(signed.signer().fingerprint())) {
             throw refused(
-                    Failure.WRONG_KEY,
                     ErrorCode.SIGNER_NOT_KNOWN,
                     "it is signed by a key that --trust does not name",
                     "pass the fingerprint from your copy of the runbook with --trust FINGERPRINT;"
@@ -274,10 +270,9 @@ public final class Escrow {
         return new Opened(signed, sha256(bytes));
     }
 
-    private OperatorException refused(
-            Failure failure, ErrorCode code, String cause, String remedy) {
+    private OperatorException refused(ErrorCode code, String cause, String remedy) {
         var problem = "cannot use %s: %s".formatted(layout.escrow(), cause);
-        return new OperatorException(failure, code, problem, "Nothing was changed.", remedy);
+        return code.error(problem, remedy);
     }
 
     /// Reports the stored escrow if it differs from the last upload. A missing escrow is not

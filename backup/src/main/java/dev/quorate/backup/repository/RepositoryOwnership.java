@@ -1,7 +1,6 @@
 package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.CatalogReader;
@@ -139,22 +138,16 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
     }
 
     private void refuse(String other, String uid) {
-        throw new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.STORE_OF_ANOTHER_CLUSTER,
+        throw ErrorCode.STORE_OF_ANOTHER_CLUSTER.error(
                 "folder %s in the backup store belongs to another cluster: UID %s, expected %s"
                         .formatted(layout.cluster(), other, uid),
-                "Nothing was changed.",
                 "set backup.store to another location in a copy of the spec\nquorate cluster apply -c %s -f COPY\nor, for a single command, pass --store file:///DIR or --store s3://BUCKET/PREFIX"
                         .formatted(layout.cluster()));
     }
 
     private OperatorException unusable(IOException damaged) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.STORE_DOCUMENT_DAMAGED,
+        return ErrorCode.STORE_DOCUMENT_DAMAGED.error(
                 "cannot read %s: %s".formatted(layout.clusterManifest(), damaged.getMessage()),
-                "Nothing was changed.",
                 "if no other cluster uses this folder, delete the object; the next backup writes it again\nquorate backup list -c %s  # shows the backups in the folder"
                         .formatted(layout.cluster()),
                 damaged);

@@ -3,7 +3,6 @@ package dev.quorate.backup.repository;
 import com.github.luben.zstd.ZstdOutputStream;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.ThreadFailure;
 import dev.quorate.backup.format.TransferListener;
@@ -113,9 +112,7 @@ final class SnapshotEncoder implements ObjectSource {
     }
 
     private OperatorException changed() {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.CHANGED_ON_DISK,
+        return ErrorCode.UPLOAD_MISMATCH.error(
                 "backup failed: the snapshot file changed on the local disk while it was being"
                         + " uploaded",
                 "No backup was taken. Existing backups are unchanged.",

@@ -1,7 +1,6 @@
 package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.KeyCheckValue;
 import dev.quorate.backup.catalog.Manifest;
@@ -116,9 +115,7 @@ public final class SnapshotUploader {
         var stored = upload(data, encoder);
         var difference = difference(data, encoder, stored.bytes(), encrypted, context.listener());
         if (difference.isPresent()) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.UPLOAD_MISMATCH,
+            throw ErrorCode.UPLOAD_MISMATCH.error(
                     "upload of %s failed the read-back check: %s".formatted(data, difference.get()),
                     "No backup was taken. Existing backups are unchanged.",
                     "check the backup store and the local disk\nquorate backup now -c "
@@ -187,9 +184,7 @@ public final class SnapshotUploader {
     }
 
     private OperatorException alreadyExists(ObjectKey object) {
-        return new OperatorException(
-                Failure.FAILED,
-                ErrorCode.OBJECT_EXISTS,
+        return ErrorCode.FAILED.error(
                 "cannot upload %s: the object already exists; another manager may be writing to this repository"
                         .formatted(object),
                 "The existing object was not changed.",

@@ -125,9 +125,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     void requireCurrent(VerifyingKey own) throws IOException {
         var replaced = replacement(own);
         if (replaced.isPresent()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.SIGNER_REPLACED,
+            throw ErrorCode.SIGNER_REPLACED.error(
                     "this manager has stopped writing to the store: " + replaced.get().text(),
                     "The backups are unchanged.",
                     replaced.get().undo()

@@ -155,9 +155,7 @@ public final class Pruner {
         var lost = plan.lostWithinWindow(policy, now);
         if (!lost.isEmpty()) {
             var first = lost.getFirst();
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.WINDOW_WOULD_BREAK,
+            throw ErrorCode.UNSAFE.error(
                     "cannot prune: revisions %d to %d of lineage %s are in the %s recovery window and would be lost"
                             .formatted(
                                     first.first(),
@@ -177,13 +175,13 @@ public final class Pruner {
             throws IOException, InterruptedException {
         var plan = plan();
         if (!plan.isSubsetOf(confirmed)) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.CONFLICT,
-                    "cannot prune: the store changed after the plan was made, and more would be"
-                            + " removed now",
-                    "Nothing was removed.",
-                    "run the command again to review a new plan");
+            throw ErrorCode.CONFLICT
+                    .error(
+                            "cannot prune: the store changed after the plan was made, and more"
+                                    + " would be removed now",
+                            "Nothing was removed.",
+                            "run the command again to review a new plan")
+                    .as(Failure.REFUSED);
         }
         return execute(plan, before);
     }

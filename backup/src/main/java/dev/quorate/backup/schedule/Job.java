@@ -1,7 +1,6 @@
 package dev.quorate.backup.schedule;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -51,9 +50,7 @@ public interface Job {
         public void checkLockAndYield() throws IOException {
             lock.check();
             if (cluster.state().locks().claimant(kind.role()).isPresent()) {
-                throw new OperatorException(
-                        Failure.BUSY,
-                        ErrorCode.PREEMPTED,
+                throw ErrorCode.PREEMPTED.error(
                         "yielded the cluster lock to a command; the job resumes afterwards",
                         "The work completed so far is kept.",
                         "");

@@ -139,9 +139,7 @@ public final class ScheduleRunner {
     }
 
     private static OperatorException failed(Throwable problem) {
-        return new OperatorException(
-                Failure.FAILED,
-                ErrorCode.FAILED,
+        return ErrorCode.FAILED.error(
                 problem instanceof Error
                         ? problem.toString()
                         : String.valueOf(problem.getMessage()),

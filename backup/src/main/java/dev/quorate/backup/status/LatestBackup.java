@@ -1,7 +1,6 @@
 package dev.quorate.backup.status;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
@@ -177,9 +176,7 @@ public record LatestBackup(
                                 latest.location()
                                         .startsWith("%s/%s/".formatted(address, state.name())));
         if (lost.isPresent() || SecondaryStatus.read(state, address).currentAsOf().isPresent()) {
-            throw new OperatorException(
-                    Failure.STORE_UNREACHABLE,
-                    ErrorCode.STORE_NOT_MOUNTED,
+            throw ErrorCode.STORE_NOT_MOUNTED.error(
                     "%s is missing, although %s stored there: the disk is not mounted, or all backups were deleted"
                             .formatted(
                                     folder,

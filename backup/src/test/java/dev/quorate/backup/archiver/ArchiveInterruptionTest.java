@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.catalog.Gap;
@@ -132,12 +131,7 @@ class ArchiveInterruptionTest {
     }
 
     private static OperatorException busy() {
-        return new OperatorException(
-                Failure.BUSY,
-                ErrorCode.CLUSTER_BUSY,
-                "the cluster is locked",
-                "Nothing was changed.",
-                "quorate daemon status");
+        return ErrorCode.CLUSTER_BUSY.error("the cluster is locked", "quorate daemon status");
     }
 
     @Test

@@ -221,9 +221,7 @@ class ArchiveRetentionTest {
         assertThatThrownBy(() -> retention.execute(plan, () -> {}))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        refused ->
-                                assertThat(refused.code())
-                                        .isEqualTo(ErrorCode.RETAINED_BACKUP_MISSING));
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.UNSAFE));
         assertThat(stored.log.catalog().segments()).hasSize(9);
         assertThat(stored.log.catalog().gaps())
                 .as("no gap is recorded for segments that still exist")

@@ -120,12 +120,9 @@ class BackupRepositoryTest {
         var file = GoldenBackup.unpack("3.6.16-history", directory);
         var valid = GoldenBackup.draft(file, NOON);
         var corrupt =
-                new OperatorException(
-                        Failure.MISMATCH,
-                        dev.quorate.ErrorCode.SNAPSHOT_CORRUPT,
-                        "torn",
-                        "as it was",
-                        "look");
+                dev.quorate.ErrorCode.SNAPSHOT_CORRUPT
+                        .error("torn", "as it was", "look")
+                        .as(Failure.MISMATCH);
         var draft =
                 new Draft(
                         valid.clusterUid(),
@@ -437,9 +434,7 @@ class BackupRepositoryTest {
                                 .remove(List.of(old)))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        refused ->
-                                assertThat(refused.code())
-                                        .isEqualTo(ErrorCode.RETAINED_BACKUP_MISSING));
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.UNSAFE));
         assertThat(backups.catalog().backups())
                 .extracting(Backup::manifest)
                 .containsExactly(old, newest);
@@ -464,7 +459,7 @@ class BackupRepositoryTest {
         assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.context()))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.OBJECT_EXISTS));
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.FAILED));
         assertThat(backups.catalog().backups())
                 .extracting(Backup::manifest)
                 .containsExactly(manifest);

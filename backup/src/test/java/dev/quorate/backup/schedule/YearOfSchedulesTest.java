@@ -145,7 +145,7 @@ class YearOfSchedulesTest {
         }
 
         private static OperatorException problem(Failure failure, ErrorCode code) {
-            return new OperatorException(failure, code, code.name(), "", "");
+            return code.error(code.name(), "", "").as(failure);
         }
     }
 

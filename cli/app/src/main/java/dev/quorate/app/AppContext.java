@@ -168,20 +168,19 @@ public final class AppContext {
         if (names.size() == 1) {
             return clusters().open(names.getFirst());
         }
-        throw new OperatorException(
-                names.isEmpty() ? Failure.NOT_FOUND : Failure.BAD_INPUT,
-                names.isEmpty() ? ErrorCode.NO_CLUSTER : ErrorCode.AMBIGUOUS_CLUSTER,
-                names.isEmpty()
-                        ? "no clusters found in " + state.stateStore().location("")
-                        : "no cluster specified, and there are several: "
-                                + String.join(", ", names),
-                "Nothing was changed.",
-                names.isEmpty()
-                        ? "quorate cluster adopt NAME --discover  # back up the etcd on this"
-                                + " machine\n"
-                                + "quorate cluster create NAME --local 3  # or create a cluster\n"
-                                + ClusterRegistry.RECOVER_MANAGER
-                        : "add -c NAME to the command, for example -c " + names.getFirst());
+        throw (names.isEmpty() ? ErrorCode.NO_CLUSTER : ErrorCode.AMBIGUOUS_CLUSTER)
+                .error(
+                        names.isEmpty()
+                                ? "no clusters found in " + state.stateStore().location("")
+                                : "no cluster specified, and there are several: "
+                                        + String.join(", ", names),
+                        names.isEmpty()
+                                ? "quorate cluster adopt NAME --discover  # back up the etcd on"
+                                        + " this machine\n"
+                                        + "quorate cluster create NAME --local 3  # or create a"
+                                        + " cluster\n"
+                                        + ClusterRegistry.RECOVER_MANAGER
+                                : "add -c NAME to the command, for example -c " + names.getFirst());
     }
 
     /// Opens a cluster whose members or certificates a command is about to read or change.
@@ -200,17 +199,13 @@ public final class AppContext {
     /// Throws if the cluster was destroyed and therefore has no members, health or plan.
     public static void requireNotDestroyed(Cluster cluster) throws IOException {
         if (cluster.record().state() == State.DESTROYED && cluster.isExternal()) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.CLUSTER_DESTROYED,
+            throw ErrorCode.CLUSTER_DESTROYED.error(
                     "cluster %s was forgotten".formatted(cluster.name()),
                     "Its backups were not changed.",
                     "quorate backup list -c " + cluster.name());
         }
         if (cluster.record().state() == State.DESTROYED) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.CLUSTER_DESTROYED,
+            throw ErrorCode.CLUSTER_DESTROYED.error(
                     "cluster %s was destroyed".formatted(cluster.name()),
                     "Its backups and quarantined data were not changed.",
                     "%s  # plans a restore as a new cluster\nquorate member quarantine list -c %s  # lists its quarantined data"

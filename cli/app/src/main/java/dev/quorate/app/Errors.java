@@ -1,7 +1,6 @@
 package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import java.io.IOException;
@@ -19,9 +18,7 @@ public final class Errors {
         return switch (problem) {
             case OperatorException known -> known;
             case InterruptedException interrupted ->
-                    new OperatorException(
-                            Failure.INTERRUPTED,
-                            ErrorCode.INTERRUPTED,
+                    ErrorCode.INTERRUPTED.error(
                             "interrupted",
                             "Completed steps are kept. The operation stopped at a safe point.",
                             "run the same command to resume",
@@ -33,9 +30,7 @@ public final class Errors {
             case LinkageError _
                     when problem instanceof UnsatisfiedLinkError
                             || problem.toString().contains("zstd") ->
-                    new OperatorException(
-                            Failure.FAILED,
-                            ErrorCode.NATIVE_LIBRARY_UNUSABLE,
+                    ErrorCode.FAILED.error(
                             "cannot load the zstd library: "
                                     + String.valueOf(problem.getMessage())
                                             .lines()
@@ -51,18 +46,14 @@ public final class Errors {
             // An SSH failure carries its own message and remedy.
             case IOException io when io.getCause() instanceof OperatorException known -> known;
             case AccessDeniedException denied ->
-                    new OperatorException(
-                            Failure.HOST_ACCESS,
-                            ErrorCode.ACCESS_DENIED,
+                    ErrorCode.IO_ERROR.error(
                             "permission denied: " + denied.getFile(),
                             "Nothing else was changed.",
                             "run the command as the owner of that path, or set QUORATE_HOME to a"
                                     + " directory that you own",
                             denied);
             case FileSystemException file ->
-                    new OperatorException(
-                            Failure.HOST_ACCESS,
-                            ErrorCode.FILE_SYSTEM,
+                    ErrorCode.IO_ERROR.error(
                             "%s: %s"
                                     .formatted(
                                             file.getFile(),
@@ -73,18 +64,14 @@ public final class Errors {
                             "fix the problem with that path, then run the same command again",
                             file);
             case IOException io ->
-                    new OperatorException(
-                            Failure.HOST_ACCESS,
-                            ErrorCode.IO_ERROR,
+                    ErrorCode.IO_ERROR.error(
                             String.valueOf(io.getMessage()),
                             "Completed steps are kept. The remaining steps were not started.",
                             "quorate doctor  # checks this machine\n"
                                     + "then run the same command again",
                             io);
             default ->
-                    new OperatorException(
-                            Failure.FAILED,
-                            ErrorCode.INTERNAL,
+                    ErrorCode.INTERNAL.error(
                             "%s: %s"
                                     .formatted(
                                             problem.getClass().getSimpleName(),

@@ -1,7 +1,6 @@
 package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.DecryptionException;
@@ -118,12 +117,9 @@ final class SharedStates {
                 if (failed.reason() != DecryptionException.Reason.WRONG_IDENTITY) {
                     throw failed;
                 }
-                throw new OperatorException(
-                        Failure.WRONG_KEY,
-                        ErrorCode.WRONG_IDENTITY,
+                throw ErrorCode.WRONG_IDENTITY.error(
                         "%s: %s cannot decrypt the state at %s"
                                 .formatted(EtcdStateSettings.IDENTITY, file, url),
-                        "Nothing was changed.",
                         "set %s to the identity file that the other managers use"
                                 .formatted(EtcdStateSettings.IDENTITY),
                         failed);

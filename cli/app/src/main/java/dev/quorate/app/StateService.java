@@ -1,7 +1,6 @@
 package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.ManagerIdentity;
@@ -70,11 +69,8 @@ public record StateService(AppContext app) {
             throw invalid("cannot migrate from files to files: QUORATE_STATE is not set");
         }
         if (to.equals(from)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.STATE_SETTING_INVALID,
+            throw ErrorCode.CONFIG_INVALID.error(
                     "QUORATE_STATE already names " + to,
-                    "Nothing was changed.",
                     "unset QUORATE_STATE  # to move the state from %s".formatted(app.stateRoot()));
         }
         return to;

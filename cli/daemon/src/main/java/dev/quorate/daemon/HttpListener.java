@@ -1,7 +1,6 @@
 package dev.quorate.daemon;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -180,9 +179,7 @@ public final class HttpListener implements AutoCloseable {
     }
 
     private static OperatorException refused(InetSocketAddress address, IOException problem) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.LISTEN_FAILED,
+        return ErrorCode.LISTEN_FAILED.error(
                 "cannot listen on %s: %s".formatted(text(address), problem.getMessage()),
                 "The daemon did not start.",
                 "quorate daemon run --listen 127.0.0.1:0  # use any free port\n"

@@ -1,7 +1,6 @@
 package dev.quorate.web;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.Credentials.Kind;
@@ -117,20 +116,12 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
     }
 
     private static OperatorException refused(String cause, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.REQUEST_REFUSED,
-                "request refused: " + cause,
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.REQUEST_REFUSED.error("request refused: " + cause, remedy);
     }
 
     private static OperatorException unauthenticated(String problem) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.UNAUTHENTICATED,
+        return ErrorCode.UNAUTHENTICATED.error(
                 problem,
-                "Nothing was changed.",
                 "quorate ui  # on the daemon's machine; prints a login link\n"
                         + "quorate ui --token  # prints a bearer token for the API");
     }

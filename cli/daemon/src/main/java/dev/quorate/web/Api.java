@@ -1,7 +1,6 @@
 package dev.quorate.web;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -110,20 +109,13 @@ public record Api(AppContext app, LiveStatus live, ActivityService activity) imp
     }
 
     private static OperatorException invalid(String cause) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.USAGE,
-                "invalid parameter: " + cause,
-                "Nothing was changed.",
-                "pass times such as 2026-12-26T06:00:00Z");
+        return ErrorCode.USAGE.error(
+                "invalid parameter: " + cause, "pass times such as 2026-12-26T06:00:00Z");
     }
 
     private static OperatorException notFound(Request request) {
-        return new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.NO_SUCH_PATH,
+        return ErrorCode.NOT_FOUND.error(
                 "the API has no path " + Text.printable(request.path()),
-                "Nothing was changed.",
                 "see /api/v1/openapi.json for the paths");
     }
 }

@@ -39,13 +39,13 @@ public final class ServerCertificate {
         try {
             return new ServerCertificate(certificate, key);
         } catch (OperatorException unusable) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    unusable.code(),
-                    "cannot use --tls-cert and --tls-key: " + unusable.problem(),
-                    "Nothing was changed.",
-                    "pass a PEM certificate for the name of this machine, and its unencrypted key",
-                    unusable);
+            throw unusable.code()
+                    .error(
+                            "cannot use --tls-cert and --tls-key: " + unusable.problem(),
+                            "pass a PEM certificate for the name of this machine, and its"
+                                    + " unencrypted key",
+                            unusable)
+                    .as(Failure.BAD_INPUT);
         }
     }
 
@@ -53,11 +53,8 @@ public final class ServerCertificate {
         Tls.checkMatch(certificate, key);
         var leaf = Tls.certificates(certificate).getFirst();
         if (Tls.hosts(leaf).isEmpty()) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.LISTEN_FAILED,
+            throw ErrorCode.LISTEN_FAILED.error(
                     certificate + " has no subject alternative name",
-                    "Nothing was changed.",
                     "use a certificate for the name of this machine");
         }
         // The server requests no client certificates, so the trusted file does not matter.

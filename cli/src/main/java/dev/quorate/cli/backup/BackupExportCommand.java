@@ -1,8 +1,6 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.cli.option.IdentityOption;
@@ -46,12 +44,8 @@ public final class BackupExportCommand extends RepositoryCommand {
     public Integer call() throws IOException, InterruptedException {
         var target = file.toAbsolutePath().normalize();
         if (Files.exists(target)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.FILE_EXISTS,
-                    target + " already exists",
-                    "Nothing was changed.",
-                    "choose another path for --to-file");
+            throw ErrorCode.FILE_EXISTS.error(
+                    target + " already exists", "choose another path for --to-file");
         }
         try (var scope = openTrusted().withIdentities(identity.identities())) {
             var exported = new BackupService(app(), scope).export(id, target, terminal());

@@ -246,11 +246,6 @@ public final class Terminal implements ProgressListener {
     }
 
     private OperatorException unconfirmed(String problem) {
-        return new OperatorException(
-                Failure.UNCONFIRMED,
-                ErrorCode.UNCONFIRMED,
-                problem,
-                "Nothing was changed.",
-                "quorate " + arguments());
+        return ErrorCode.UNCONFIRMED.error(problem, "quorate " + arguments());
     }
 }

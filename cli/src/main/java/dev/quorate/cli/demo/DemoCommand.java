@@ -1,8 +1,6 @@
 package dev.quorate.cli.demo;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -243,7 +241,7 @@ public final class DemoCommand extends BaseCommand {
             shell.run(
                     "restore keys -c demo --prefix config/ --to-revision %d --into demo --yes"
                             .formatted(deletion.get("revisionBefore").asLong()));
-            requireKeys(client, CONFIG_KEYS, ErrorCode.DELETED_KEY_MISSING);
+            requireKeys(client, CONFIG_KEYS);
             shell.result(
                     "All %d deleted keys are back in the running cluster"
                             .formatted(CONFIG_KEYS.size()));
@@ -258,7 +256,7 @@ public final class DemoCommand extends BaseCommand {
         shell.show("member list -c demo-restored");
         try (var cluster = shell.app().open("demo-restored");
                 var client = client(cluster, TIMEOUT)) {
-            requireKeys(client, acknowledged.keySet(), ErrorCode.ACKNOWLEDGED_WRITE_LOST);
+            requireKeys(client, acknowledged.keySet());
         }
         shell.print("");
         shell.print(
@@ -266,13 +264,11 @@ public final class DemoCommand extends BaseCommand {
                         .formatted(acknowledged.size()));
     }
 
-    private static void requireKeys(KeyValueClient client, Collection<String> keys, ErrorCode code)
+    private static void requireKeys(KeyValueClient client, Collection<String> keys)
             throws EtcdException, InterruptedException {
         for (var key : keys) {
             if (!Arrays.equals(client.get(key).orElse(null), DemoWriter.value(key))) {
-                throw new OperatorException(
-                        Failure.MISMATCH,
-                        code,
+                throw ErrorCode.VERIFICATION_FAILED.error(
                         "key %s is missing or has the wrong value after the restore".formatted(key),
                         "Only the demo's own clusters were changed.",
                         "report this as a bug, with the output above");

@@ -1,7 +1,6 @@
 package dev.quorate.cli.demo;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -153,9 +152,7 @@ final class DemoShell implements AutoCloseable {
             return output.out();
         }
         output.err().lines().forEach(error -> terminal.note("    " + error));
-        throw new OperatorException(
-                Failure.FAILED,
-                ErrorCode.DEMO_FAILED,
+        throw ErrorCode.FAILED.error(
                 "'quorate %s' exited with code %d".formatted(line, output.exit()),
                 "Only the demo's own clusters in %s were changed.".formatted(stateRoot),
                 "quorate doctor  # checks this machine");

@@ -21,11 +21,8 @@ record DemoStore(StoreAddress address) {
         try (var store = Stores.open(address);
                 var objects = store.list(cluster + "/")) {
             if (objects.findAny().isPresent()) {
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.STORE_IN_USE,
+                throw ErrorCode.ALREADY_EXISTS.error(
                         "%s/%s is not empty".formatted(address, cluster),
-                        "Nothing was changed.",
                         "choose an empty location with --store file:///DIR or --store"
                                 + " s3://BUCKET/PREFIX");
             }

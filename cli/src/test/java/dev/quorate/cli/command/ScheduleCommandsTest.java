@@ -3,7 +3,6 @@ package dev.quorate.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.JobRun;
@@ -86,12 +85,9 @@ class ScheduleCommandsTest {
         daemon(
                 "2026-03-28T01:30:00Z",
                 _ -> {
-                    throw new OperatorException(
-                            Failure.STORE_UNREACHABLE,
-                            dev.quorate.ErrorCode.STORE_UNREACHABLE,
-                            "the store does not answer",
-                            "Nothing was stored.",
-                            "mount it");
+                    throw dev.quorate.ErrorCode.STORE_UNREACHABLE
+                            .error("the store does not answer", "Nothing was stored.", "mount it")
+                            .as(Failure.STORE_UNREACHABLE);
                 });
 
         var list = shell.run("backup", "schedule", "list", "-c", NAME);

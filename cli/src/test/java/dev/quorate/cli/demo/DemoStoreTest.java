@@ -86,7 +86,8 @@ class DemoStoreTest {
         assertThat(keys()).contains("demo/cluster.json");
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> demoStore.requireFree("demo"))
-                .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.STORE_IN_USE));
+                .satisfies(
+                        refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.ALREADY_EXISTS));
     }
 
     @Test

@@ -1,7 +1,6 @@
 package dev.quorate.manager.apply;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.Alarm;
@@ -42,9 +41,7 @@ public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRun
                         ? AccessDenied.ofExternal(spec.name(), error, unchanged)
                         : AccessDenied.of(spec.name(), error, unchanged);
             }
-            throw new OperatorException(
-                    Failure.FAILED,
-                    ErrorCode.STEP_FAILED,
+            throw ErrorCode.STEP_FAILED.error(
                     "cannot %s: %s".formatted(step.summary(), error),
                     unchanged,
                     "quorate cluster status -c %s\nrun the same command again to resume"

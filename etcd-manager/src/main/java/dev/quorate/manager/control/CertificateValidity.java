@@ -86,8 +86,7 @@ public final class CertificateValidity {
                                 .formatted(label, invalid.get(), Text.time(now));
                 return Optional.of(
                         certificate.kind() == Kind.CA
-                                ? new Refuse(
-                                        ErrorCode.CERT_CA_EXPIRED, problem, caRemedy(spec.name()))
+                                ? new Refuse(ErrorCode.CERT_EXPIRED, problem, caRemedy(spec.name()))
                                 : new Refuse(ErrorCode.CERT_EXPIRED, problem, renew));
             }
         }
@@ -103,7 +102,7 @@ public final class CertificateValidity {
                                     each.kind() == Kind.SERVER && each.owner().equals(member))) {
                 return Optional.of(
                         new Refuse(
-                                ErrorCode.CERT_FILE_MISSING,
+                                ErrorCode.FILE_NOT_FOUND,
                                 "TLS connections fail: the state has no certificate for " + member,
                                 "quorate certs renew -c " + spec.name()));
             }

@@ -127,15 +127,12 @@ public final class Cluster implements AutoCloseable {
             throws IOException {
         var spec = directory.spec(state);
         if (spec.external().isPresent() != external) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.SPEC_NOT_APPLICABLE,
+            throw ErrorCode.SPEC_NOT_APPLICABLE.error(
                     "cluster \"%s\" is %s, but %s says otherwise"
                             .formatted(
                                     state.name(),
                                     external ? "external" : "managed",
                                     state.specFile()),
-                    "Nothing was changed.",
                     "undo the changes to " + state.specFile());
         }
         return state.onThisMachine(spec);
@@ -217,16 +214,13 @@ public final class Cluster implements AutoCloseable {
     public void requireManaged() {
         if (external.isPresent()) {
             var installation = external.get().installation();
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.CLUSTER_EXTERNAL,
+            throw ErrorCode.NOT_APPLICABLE.error(
                     "cluster \"%s\" is external: Quorate backs it up, but %s manages its members and certificates"
                             .formatted(
                                     name(),
                                     installation == ExternalSpec.Installation.OTHER
                                             ? "its owner"
                                             : "its owner (" + installation.label() + ")"),
-                    "Nothing was changed.",
                     "quorate dr runbook -c %1$s  # how to repair or restore it\nquorate cluster forget %1$s  # stop backing it up"
                             .formatted(name()));
         }
@@ -481,11 +475,8 @@ public final class Cluster implements AutoCloseable {
             return state.locks().claim(role, what, person, lockTimeout);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new OperatorException(
-                    Failure.INTERRUPTED,
-                    ErrorCode.INTERRUPTED,
+            throw ErrorCode.INTERRUPTED.error(
                     "interrupted while waiting for the lock on cluster %s".formatted(name()),
-                    "Nothing was changed.",
                     "run the same command again",
                     interrupted);
         }

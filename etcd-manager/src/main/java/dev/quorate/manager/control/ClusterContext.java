@@ -1,7 +1,6 @@
 package dev.quorate.manager.control;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.apply.DatabaseMaintainer;
@@ -395,13 +394,7 @@ public record ClusterContext(
             if (asked instanceof Intent.Restore || asked instanceof Intent.Destroy) {
                 return;
             }
-            var refuse = unfinishedRestore(state.record());
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    refuse.code(),
-                    refuse.problem(),
-                    "Nothing was changed.",
-                    refuse.remedy());
+            throw unfinishedRestore(state.record()).error();
         }
         var unfinished =
                 state.journal().open().filter(operation -> !operation.intent().equals(asked));
@@ -477,12 +470,9 @@ public record ClusterContext(
                             Intent.MoveLeader _ ->
                             "created";
                 };
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.UNFINISHED,
+        return ErrorCode.UNFINISHED.error(
                 "cluster %s is not fully %s: operation %s, started at %s, was interrupted"
                         .formatted(name(), verb, operation.id(), Text.time(operation.openedAt())),
-                "Nothing was changed.",
                 operation.intent() instanceof Intent.Destroy
                                 && cancelsDestroy(new Intent.Reconcile())
                         ? "quorate cluster destroy %1$s  # to finish destroying it\nquorate cluster apply -c %1$s  # to keep the cluster"

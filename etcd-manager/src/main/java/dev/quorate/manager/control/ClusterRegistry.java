@@ -64,12 +64,9 @@ public final class ClusterRegistry {
     public Cluster open(String name) throws IOException {
         var known = stateDirectory.cluster(name);
         if (known.isEmpty()) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NO_SUCH_CLUSTER,
+            throw ErrorCode.NO_SUCH_CLUSTER.error(
                     "cluster \"%s\" not found in %s"
                             .formatted(name, stateDirectory.stateStore().location("")),
-                    "Nothing was changed.",
                     stateDirectory.clusters().isEmpty() ? RECOVER_MANAGER : "quorate cluster list");
         }
         return Cluster.open(stateDirectory, known.get(), clock);
@@ -131,14 +128,13 @@ public final class ClusterRegistry {
     }
 
     private static OperatorException portsUnknown(String cluster, OperatorException unreadable) {
-        return new OperatorException(
-                unreadable.failure(),
-                unreadable.code(),
-                "cannot choose free ports: the ports of cluster %s are unknown: %s"
-                        .formatted(cluster, unreadable.problem()),
-                "Nothing was changed.",
-                unreadable.remedy() + "\nor specify the hosts and ports yourself with -f FILE",
-                unreadable);
+        return unreadable
+                .withProblem(
+                        "cannot choose free ports: the ports of cluster %s are unknown: %s"
+                                .formatted(cluster, unreadable.problem()))
+                .withRemedy(
+                        unreadable.remedy()
+                                + "\nor specify the hosts and ports yourself with -f FILE");
     }
 
     /// Like [#specs], but skips unreadable specs. This is safe for short-lived members, because a
@@ -203,12 +199,9 @@ public final class ClusterRegistry {
                             .filter(host -> theirs.stream().anyMatch(host::sharesPort))
                             .findFirst();
             if (taken.isPresent()) {
-                throw new OperatorException(
-                        Failure.BUSY,
-                        ErrorCode.CONFLICT,
+                throw ErrorCode.CONFLICT.error(
                         "cannot add host %s: one of its ports is used by cluster %s"
                                 .formatted(taken.get().name(), other),
-                        "Nothing was changed.",
                         "run the same command again to choose other ports, or change the ports in"
                                 + " your spec file");
             }
@@ -414,12 +407,9 @@ public final class ClusterRegistry {
         }
         throw adoptedBefore(spec.name()).isEmpty()
                 ? exists(spec.name())
-                : new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.CLUSTER_EXISTS,
+                : ErrorCode.CLUSTER_EXISTS.error(
                         "cluster \"%s\" is already adopted with different settings"
                                 .formatted(spec.name()),
-                        "Nothing was changed.",
                         "quorate cluster forget %s  # keeps the backups; then adopt it again with the new settings"
                                 .formatted(spec.name()));
     }
@@ -518,11 +508,8 @@ public final class ClusterRegistry {
     }
 
     private static OperatorException exists(String name) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.CLUSTER_EXISTS,
+        return ErrorCode.CLUSTER_EXISTS.error(
                 "cluster \"%s\" already exists".formatted(name),
-                "Nothing was changed.",
                 "quorate cluster list  # then choose another name");
     }
 }

@@ -1,7 +1,5 @@
 package dev.quorate.manager.control;
 
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
@@ -233,12 +231,7 @@ public final class ManagedTarget implements DataTarget {
         var request = new Intent.Restore(incarnation, hosts.placements(used));
         var preview = PlanPreview.ofInPlace(spec, view, request);
         if (preview.end() instanceof Refuse refuse) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    refuse.code(),
-                    refuse.problem(),
-                    "Nothing was changed.",
-                    refuse.remedy());
+            throw refuse.error();
         }
         return new Layout(
                 request, hosts.unfencedNames(), steps(preview), hosts.notes(request.placements()));

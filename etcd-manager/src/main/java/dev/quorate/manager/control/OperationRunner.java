@@ -1,7 +1,6 @@
 package dev.quorate.manager.control;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.apply.StepOutcome;
@@ -294,9 +293,7 @@ final class OperationRunner {
         }
         var last = steps.getLast();
         var look = "quorate cluster status -c " + spec.name();
-        throw new OperatorException(
-                Failure.FAILED,
-                ErrorCode.STEP_FAILED,
+        throw ErrorCode.STEP_FAILED.error(
                 "cannot %s: %s".formatted(last.step(), last.result()),
                 "Earlier steps were completed. No further step was started.",
                 turn.unattended()
@@ -309,9 +306,7 @@ final class OperationRunner {
         if (now.isBefore(deadline)) {
             return;
         }
-        throw new OperatorException(
-                Failure.TIMED_OUT,
-                ErrorCode.TIMED_OUT,
+        throw ErrorCode.TIMED_OUT.error(
                 "timed out while " + at,
                 "Earlier steps were completed. The operation stopped at a safe point.",
                 "run the same command again\nquorate ops resume %s  # alternative, except for a restore or destroy"
@@ -319,15 +314,12 @@ final class OperationRunner {
     }
 
     private static OperatorException refused(Refuse refuse, List<StepReport> steps) {
-        return new OperatorException(
-                refuse.timedOut() ? Failure.TIMED_OUT : Failure.REFUSED,
-                refuse.code(),
-                refuse.problem(),
-                steps.isEmpty()
-                        ? "Nothing was changed."
-                        : "Stopped after %s. No further step was started."
-                                .formatted(Text.count(steps.size(), "step")),
-                refuse.remedy());
+        return steps.isEmpty()
+                ? refuse.error()
+                : refuse.error()
+                        .after(
+                                "Stopped after %s. No further step was started."
+                                        .formatted(Text.count(steps.size(), "step")));
     }
 
     private OperationReport report(

@@ -1,7 +1,6 @@
 package dev.quorate.manager.etcd;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 
@@ -16,9 +15,7 @@ public final class AccessDenied {
     /// @param etcdError etcd's error message, including the denied call
     /// @param unchanged a sentence that says what was not changed
     public static OperatorException of(String cluster, String etcdError, String unchanged) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.ETCD_DENIED,
+        return ErrorCode.ETCD_DENIED.error(
                 "etcd denied access to user %s (authentication is enabled in cluster \"%s\"): %s"
                         .formatted(ClusterPki.OWN_CLIENT, cluster, etcdError),
                 unchanged,
@@ -27,9 +24,7 @@ public final class AccessDenied {
 
     /// Like [#of], for an external cluster, whose users Quorate does not manage.
     public static OperatorException ofExternal(String cluster, String etcdError, String unchanged) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.ETCD_DENIED,
+        return ErrorCode.ETCD_DENIED.error(
                 "etcd denied access to cluster \"%s\": %s".formatted(cluster, etcdError),
                 unchanged,
                 "set external.auth to a user with the root role in a copy of the spec\nquorate cluster apply -c %s -f COPY"

@@ -1,7 +1,6 @@
 package dev.quorate.manager.host;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.Host.LaunchSpec;
 
@@ -11,25 +10,23 @@ import java.util.stream.Collectors;
 
 /// The reasons for which the start guard refuses to start a member, with the script's exit codes.
 public enum GuardRefusal {
-    ALREADY_RUNNING(71, Failure.REFUSED, ErrorCode.ALREADY_RUNNING),
-    DIGEST_MISMATCH(72, Failure.REFUSED, ErrorCode.DIGEST_MISMATCH),
-    RECORD_MISSING(73, Failure.REFUSED, ErrorCode.RECORD_MISSING),
-    RECORD_MISMATCH(74, Failure.REFUSED, ErrorCode.RECORD_MISMATCH),
-    RECORD_UNREADABLE(75, Failure.REFUSED, ErrorCode.RECORD_UNREADABLE),
-    DATA_LOST(76, Failure.REFUSED, ErrorCode.DATA_LOST),
-    DATA_PRESENT(77, Failure.REFUSED, ErrorCode.DATA_PRESENT),
-    HOST_NOT_WRITABLE(78, Failure.HOST_ACCESS, ErrorCode.HOST_NOT_WRITABLE),
-    BINARY_UNUSABLE(79, Failure.HOST_ACCESS, ErrorCode.BINARY_UNUSABLE),
-    TOOL_MISSING(80, Failure.HOST_ACCESS, ErrorCode.TOOL_MISSING),
-    DATA_NOT_PLACED(81, Failure.REFUSED, ErrorCode.DATA_NOT_PLACED);
+    ALREADY_RUNNING(71, ErrorCode.ALREADY_RUNNING),
+    DIGEST_MISMATCH(72, ErrorCode.DIGEST_MISMATCH),
+    RECORD_MISSING(73, ErrorCode.RECORD_MISMATCH),
+    RECORD_MISMATCH(74, ErrorCode.RECORD_MISMATCH),
+    RECORD_UNREADABLE(75, ErrorCode.RECORD_MISMATCH),
+    DATA_LOST(76, ErrorCode.DATA_LOST),
+    DATA_PRESENT(77, ErrorCode.DATA_PRESENT),
+    HOST_NOT_WRITABLE(78, ErrorCode.HOST_NOT_WRITABLE),
+    BINARY_UNUSABLE(79, ErrorCode.BINARY_UNUSABLE),
+    TOOL_MISSING(80, ErrorCode.TOOL_MISSING),
+    DATA_NOT_PLACED(81, ErrorCode.DATA_LOST);
 
     private final int exitCode;
-    private final Failure failure;
     private final ErrorCode code;
 
-    GuardRefusal(int exitCode, Failure failure, ErrorCode code) {
+    GuardRefusal(int exitCode, ErrorCode code) {
         this.exitCode = exitCode;
-        this.failure = failure;
         this.code = code;
     }
 
@@ -48,9 +45,7 @@ public enum GuardRefusal {
     /// @param shell the prefix that runs a command on the member's host
     public OperatorException toException(
             LaunchSpec launch, GuardScript.Paths paths, String detail, String shell) {
-        return new OperatorException(
-                failure,
-                code,
+        return code.error(
                 problem(launch, paths) + " (" + detail + ")",
                 "etcd was not started. The data and the identity record were not changed.",
                 remedy(launch, paths, shell));

@@ -1,7 +1,6 @@
 package dev.quorate.manager.host;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.IdentityRecord.State;
 
@@ -42,14 +41,14 @@ public record RecordRules(String file, IdentityRecord identity) {
             case MemberRecord.Absent(), MemberRecord.Present(_) -> {}
             case MemberRecord.Corrupt(var problem) ->
                     throw refused(
-                            ErrorCode.RECORD_UNREADABLE,
+                            ErrorCode.RECORD_MISMATCH,
                             "the existing record is corrupt: " + problem,
                             "repair the file by hand, or replace the member:\n"
                                     + "quorate member replace %s -c %s"
                                             .formatted(identity.member(), identity.cluster()));
             case MemberRecord.Newer(var format) ->
                     throw refused(
-                            ErrorCode.RECORD_NEWER,
+                            ErrorCode.STATE_TOO_NEW,
                             "the existing record was written by a newer version of Quorate, in"
                                     + " format "
                                     + format,
@@ -65,9 +64,7 @@ public record RecordRules(String file, IdentityRecord identity) {
     }
 
     private OperatorException refused(ErrorCode code, String problem, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                code,
+        return code.error(
                 "cannot write the identity record %s for %s: %s"
                         .formatted(file, identity.member(), problem),
                 "The record was not changed.",

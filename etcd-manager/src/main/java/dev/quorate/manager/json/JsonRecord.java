@@ -1,7 +1,6 @@
 package dev.quorate.manager.json;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import tools.jackson.core.JacksonException;
@@ -51,13 +50,8 @@ public interface JsonRecord<T> {
         try {
             return read();
         } catch (CorruptException corrupt) {
-            throw new OperatorException(
-                    Failure.FAILED,
-                    ErrorCode.RECORD_DAMAGED,
-                    String.valueOf(corrupt.getMessage()),
-                    "Nothing was changed.",
-                    remedy,
-                    corrupt);
+            throw ErrorCode.RECORD_DAMAGED.error(
+                    String.valueOf(corrupt.getMessage()), remedy, corrupt);
         }
     }
 

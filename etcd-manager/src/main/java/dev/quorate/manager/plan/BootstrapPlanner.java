@@ -136,7 +136,7 @@ final class BootstrapPlanner {
         if (permitUsedUp(host) && !exitedBeforeData(host)) {
             return Optional.of(
                     new Refuse(
-                            ErrorCode.FIRST_START_LOST,
+                            ErrorCode.DATA_LOST,
                             "cannot start %s on %s: the member was started before and has no data, which may have been lost after it voted"
                                     .formatted(placement.member(), hostName),
                             "quorate cluster destroy %s  # quarantines this attempt so that you can start over"
@@ -294,7 +294,7 @@ final class BootstrapPlanner {
                         .map(Placement::member)
                         .toList();
         return new Refuse(
-                ErrorCode.BOOTSTRAP_TIMEOUT,
+                ErrorCode.TIMED_OUT,
                 "members are not healthy after %s: %s"
                         .formatted(Text.duration(PlanContext.TIMEOUT), String.join(", ", silent)),
                 "quorate member logs %s -c %s"

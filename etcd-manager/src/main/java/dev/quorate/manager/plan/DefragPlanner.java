@@ -89,7 +89,7 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
                 .findFirst()
                 .map(version ->
                         new Refuse(
-                                ErrorCode.DEFRAG_UNSAFE,
+                                ErrorCode.UNSUPPORTED_VERSION,
                                 "cannot defragment etcd %s: a crash during defragmentation corrupts data (fixed in 3.5.6)"
                                         .formatted(version),
                                 "upgrade etcd to %s, then run the same command again"

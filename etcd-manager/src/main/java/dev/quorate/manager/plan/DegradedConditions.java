@@ -72,7 +72,7 @@ record DegradedConditions(PlanContext context) {
 
     private Refuse copied(MemberView seen, HostView host) {
         return new Refuse(
-                ErrorCode.IDENTITY_MISMATCH,
+                ErrorCode.RECORD_MISMATCH,
                 "cannot start %s on host %s: a copy of the member runs on another host, and both could vote"
                         .formatted(seen.member().label(), host.name()),
                 "quorate member replace %s -c %s"
@@ -95,7 +95,7 @@ record DegradedConditions(PlanContext context) {
 
     private Refuse unrecorded(MemberView seen) {
         return new Refuse(
-                ErrorCode.IDENTITY_MISMATCH,
+                ErrorCode.RECORD_MISMATCH,
                 "%s is healthy but has no identity record, so Quorate cannot restart it if it exits"
                         .formatted(seen.member().label()),
                 "quorate member replace %s -c %s"
@@ -174,7 +174,7 @@ record DegradedConditions(PlanContext context) {
                     mountOrReplace(member));
         }
         return new Refuse(
-                ErrorCode.IDENTITY_MISMATCH,
+                ErrorCode.RECORD_MISMATCH,
                 "%s is in the member list, but %s"
                         .formatted(
                                 member,
@@ -224,7 +224,7 @@ record DegradedConditions(PlanContext context) {
     private Refuse notMounted(MemberView seen) {
         var member = seen.member().label();
         return new Refuse(
-                ErrorCode.RECORD_MISSING,
+                ErrorCode.RECORD_MISMATCH,
                 "the data and identity record of %s are both missing on host %s: the disk may not be mounted"
                         .formatted(member, hostName(seen)),
                 mountOrReplace(member));

@@ -218,7 +218,7 @@ record ProcessPlanner(PlanContext context) {
         }
         if (context.livesElsewhere(host)) {
             return new Refuse(
-                    ErrorCode.STALE_DATA_COPY,
+                    ErrorCode.NOT_A_MEMBER,
                     "cannot start %s on host %s: the member has moved, and this copy of its data could vote twice"
                             .formatted(member, host.name()),
                     "quorate etcdctl -c %s -- member list  # shows the member's current address\n%s"

@@ -61,7 +61,7 @@ record QuorumGuard(String cluster, ClusterView view) {
                 };
         if (step instanceof StopMember && view.membership().isEmpty()) {
             return new Refuse(
-                    ErrorCode.QUORUM_UNKNOWN,
+                    ErrorCode.STALE_VIEW,
                     "cannot %s: quorum is unknown because no member returned the member list"
                             .formatted(step.summary()),
                     statusCommand());

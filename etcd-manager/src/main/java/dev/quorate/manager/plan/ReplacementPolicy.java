@@ -180,7 +180,7 @@ record ReplacementPolicy(PlanContext context) {
                 ? Optional.empty()
                 : Optional.of(
                         new Refuse(
-                                ErrorCode.REPEATED_JOIN_FAILURE,
+                                ErrorCode.JOIN_FAILED,
                                 "no more members are added automatically: %d new members failed to join in the last hour"
                                         .formatted(joins),
                                 "quorate cluster history %s --steps"

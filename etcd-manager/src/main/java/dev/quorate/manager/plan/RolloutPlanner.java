@@ -199,7 +199,7 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                     || !context.belongs(host)) {
                 return Optional.of(
                         new Refuse(
-                                ErrorCode.IDENTITY_MISMATCH,
+                                ErrorCode.RECORD_MISMATCH,
                                 "cannot %s: the member on host %s was not started by Quorate from its data directory"
                                         .formatted(action(), host.name()),
                                 "quorate member replace %s -c %s"

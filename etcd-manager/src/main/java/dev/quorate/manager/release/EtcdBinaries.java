@@ -1,7 +1,6 @@
 package dev.quorate.manager.release;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -79,18 +78,14 @@ public record EtcdBinaries(
         try {
             found = Sha256.of(file);
         } catch (NoSuchFileException e) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.ETCD_BINARY_MISSING,
+            throw ErrorCode.ETCD_NOT_FOUND.error(
                     "%s (etcd %s) no longer exists".formatted(file, version),
                     "Nothing was started.",
                     remedy(),
                     e);
         }
         if (!found.equals(pinned)) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.ETCD_BINARY_CHANGED,
+            throw ErrorCode.CHECKSUM_MISMATCH.error(
                     "%s (etcd %s) has changed since it was first used: expected SHA-256 %s, found %s"
                             .formatted(file, version, pinned, found),
                     "The binary was not started.",
@@ -104,9 +99,7 @@ public record EtcdBinaries(
 
     /// Returns the error for a binary, or a directory for binaries, that the system refuses to run.
     public static OperatorException notExecutable(Path path) {
-        return new OperatorException(
-                Failure.HOST_ACCESS,
-                ErrorCode.ETCD_BINARY_NOT_EXECUTABLE,
+        return ErrorCode.BINARY_UNUSABLE.error(
                 "cannot run etcd from %s: permission denied; the file system may be mounted noexec"
                         .formatted(path),
                 "Nothing was installed or started.",

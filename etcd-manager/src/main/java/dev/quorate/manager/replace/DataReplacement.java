@@ -164,9 +164,7 @@ public record DataReplacement(
 
     /// Returns the error for a plan that no longer matches the cluster.
     public static OperatorException changed(String cluster) {
-        return new OperatorException(
-                Failure.BUSY,
-                ErrorCode.CONFLICT,
+        return ErrorCode.CONFLICT.error(
                 "cluster \"%s\" changed after this plan was made".formatted(cluster),
                 "Nothing was changed by this command.",
                 "run the same command again to get a new plan");
@@ -207,9 +205,7 @@ public record DataReplacement(
                 report = target.report();
             }
         }
-        throw new OperatorException(
-                Failure.FAILED,
-                ErrorCode.STEP_FAILED,
+        throw ErrorCode.STEP_FAILED.error(
                 "the restored members do not stay healthy",
                 "The restored data is installed.",
                 "quorate cluster status -c " + state.name());
@@ -217,9 +213,7 @@ public record DataReplacement(
 
     /// Returns the error for a replacement in phase [Phase#LOST].
     public static OperatorException lost(ClusterRecord record) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.QUORUM_LOST,
+        return ErrorCode.QUORUM_LOST.error(
                 "cannot resume the restore: its members were started and may have served clients,"
                         + " but most of them are unreachable or have lost their data",
                 "The remaining members and the data from before the restore were not changed.",

@@ -1,7 +1,6 @@
 package dev.quorate.manager.replace;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.plan.model.Intent;
@@ -67,12 +66,9 @@ public interface DataTarget {
     /// @param free negative if it is unknown
     static void requireSpace(String place, long free, long needed, String remedy) {
         if (free >= 0 && free < needed) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.SCRATCH_SPACE,
+            throw ErrorCode.SCRATCH_SPACE.error(
                     "not enough space in %s: %s free, %s required"
                             .formatted(place, Text.size(free), Text.size(needed)),
-                    "Nothing was changed.",
                     remedy);
         }
     }

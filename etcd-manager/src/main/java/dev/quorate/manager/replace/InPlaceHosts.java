@@ -100,8 +100,7 @@ public record InPlaceHosts(ClusterSpec spec, ClusterView view) {
     }
 
     private static OperatorException refused(ErrorCode code, String problem, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED, code, problem, "Nothing was changed.", remedy);
+        return code.error(problem, remedy).as(Failure.REFUSED);
     }
 
     /// Describes the consequences of these placements.

@@ -55,16 +55,13 @@ public interface LockManager {
 
     /// Returns the error for a lock that another process holds.
     static OperatorException busy(Holder holder) {
-        return new OperatorException(
-                Failure.BUSY,
-                ErrorCode.CLUSTER_BUSY,
+        return ErrorCode.CLUSTER_BUSY.error(
                 "the cluster is locked: %s by %s (%s, since %s)"
                         .formatted(
                                 holder.command(),
                                 holder.user(),
                                 holder.process(),
                                 Text.time(holder.since())),
-                "Nothing was changed.",
                 holder.yields() || !holder.onThisMachine()
                         ? "run the same command with --wait"
                         : "run the same command with --wait\nkill %d  # to stop the other command instead"
@@ -73,9 +70,7 @@ public interface LockManager {
 
     /// Returns the error for a holder that has lost its lock.
     static OperatorException lockLost() {
-        return new OperatorException(
-                Failure.BUSY,
-                ErrorCode.LOCK_LOST,
+        return ErrorCode.LOCK_LOST.error(
                 "lost the lock: this process missed its heartbeats, so another may have taken over",
                 "The next step was not started.",
                 "quorate cluster history NAME");

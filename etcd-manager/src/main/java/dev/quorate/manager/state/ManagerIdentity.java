@@ -1,7 +1,6 @@
 package dev.quorate.manager.state;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import java.io.IOException;
@@ -41,21 +40,15 @@ public record ManagerIdentity(
     /// @throws OperatorException if the state has left the store, or has not arrived completely
     public void requireCurrent(StateStore store) {
         if (movedTo.isPresent()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.STATE_MOVED,
+            throw ErrorCode.STATE_MOVED.error(
                     "the state in %s was moved to %s".formatted(store.location(""), movedTo.get()),
-                    "Nothing was changed.",
                     select(movedTo.get()));
         }
         if (arrivingFrom.isPresent()) {
             var here = store.shared() ? store.location("") : FILE_SCHEME + store.location("");
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.STATE_MOVE_INCOMPLETE,
+            throw ErrorCode.UNFINISHED.error(
                     "the move of the state from %s to %s has not finished"
                             .formatted(arrivingFrom.get(), here),
-                    "Nothing was changed.",
                     "%s\nquorate state migrate --to %s"
                             .formatted(select(arrivingFrom.get()), quoted(here)));
         }
@@ -80,12 +73,9 @@ public record ManagerIdentity(
         identity.filter(found -> found.movedTo().isPresent())
                 .ifPresent(moved -> moved.requireCurrent(store));
         if (identity.isPresent() && identity.get().format() > FORMAT) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.STATE_DIR_TOO_NEW,
+            throw ErrorCode.STATE_TOO_NEW.error(
                     "cannot write to state directory %s: it was written by a newer Quorate version (format %d, this version writes %d)"
                             .formatted(store.location(""), identity.get().format(), FORMAT),
-                    "Nothing was changed.",
                     "use the newer Quorate version, or set QUORATE_HOME to another directory");
         }
     }

@@ -71,12 +71,12 @@ public abstract class HostContract {
     @Test
     void refusesStartWithoutMatchingPermit() throws Exception {
         assertRefused(
-                ErrorCode.RECORD_MISSING, () -> hosts().start(host(), launch(State.PERMITTED)));
+                ErrorCode.RECORD_MISMATCH, () -> hosts().start(host(), launch(State.PERMITTED)));
         hosts().writeRecord(host(), ofAnotherMember(State.PERMITTED));
         assertRefused(
                 ErrorCode.RECORD_MISMATCH, () -> hosts().start(host(), launch(State.PERMITTED)));
         hosts().writeRecord(host(), identity(State.PLACED));
-        assertRefused(ErrorCode.DATA_NOT_PLACED, () -> hosts().start(host(), launch(State.PLACED)));
+        assertRefused(ErrorCode.DATA_LOST, () -> hosts().start(host(), launch(State.PLACED)));
         assertThat(facts().data()).isEqualTo(Data.NONE);
     }
 

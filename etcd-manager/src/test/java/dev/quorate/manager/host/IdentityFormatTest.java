@@ -126,7 +126,7 @@ class IdentityFormatTest {
         assertThatThrownBy(() -> IdentityFile.write(file, FakeMember.identity(State.JOINED)))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo(ErrorCode.RECORD_NEWER));
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.STATE_TOO_NEW));
 
         assertThat(file).hasContent("{\n  \"format\": 3,\n}\n");
     }
@@ -139,7 +139,7 @@ class IdentityFormatTest {
         assertThatThrownBy(() -> IdentityFile.write(file, FakeMember.identity(State.JOINED)))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo(ErrorCode.RECORD_UNREADABLE));
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.RECORD_MISMATCH));
 
         assertThat(file).hasContent("{}");
     }

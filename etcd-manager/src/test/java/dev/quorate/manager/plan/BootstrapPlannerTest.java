@@ -186,7 +186,7 @@ class BootstrapPlannerTest {
         var three = host(3, Stage.STARTED, Data.PRESENT, Optional.empty());
 
         assertThat(((Refuse) decide(CREATE, view(lost, two, three))).code())
-                .isEqualTo(ErrorCode.FIRST_START_LOST);
+                .isEqualTo(ErrorCode.DATA_LOST);
     }
 
     /// A restore stays open until it is verified, and clients may have written in the meantime.
@@ -268,7 +268,7 @@ class BootstrapPlannerTest {
                 .isInstanceOfSatisfying(
                         Refuse.class,
                         refuse -> {
-                            assertThat(refuse.code()).isEqualTo(ErrorCode.BOOTSTRAP_TIMEOUT);
+                            assertThat(refuse.code()).isEqualTo(ErrorCode.TIMED_OUT);
                             assertThat(refuse.remedy()).contains("quorate member logs c-3 -c c");
                         });
     }

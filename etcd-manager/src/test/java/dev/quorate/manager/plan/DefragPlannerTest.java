@@ -151,7 +151,7 @@ class DefragPlannerTest {
     @Test
     void refusesVersionsThatCorruptDataDuringDefragmentation() {
         assertThat(refusal(THREE.on("3.5.5").preview(new Defragment(0, 0, false), 3)))
-                .isEqualTo(ErrorCode.DEFRAG_UNSAFE);
+                .isEqualTo(ErrorCode.UNSUPPORTED_VERSION);
         assertThat(steps(THREE.on("3.5.6").preview(new Defragment(0, 0, false), 3))).isNotEmpty();
     }
 }

@@ -66,7 +66,7 @@ class DegradedConditionsTest {
                         .withCondition(2, Kind.DATA_LOST, Duration.ofDays(9))
                         .refusal();
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_MISSING);
+        assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
         assertThat(refusal.remedy()).contains("member replace c-2");
     }
 
@@ -98,7 +98,7 @@ class DegradedConditionsTest {
         var converging = shape.history(new Intent.Reconcile());
 
         assertThat(refusal(new Planner().decide(shape.spec(3), away, converging, Shape.NOW)))
-                .isEqualTo(ErrorCode.RECORD_MISSING);
+                .isEqualTo(ErrorCode.RECORD_MISMATCH);
     }
 
     @Test
@@ -149,7 +149,7 @@ class DegradedConditionsTest {
                                                 at.probe()))
                         .refusal();
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
         assertThat(refusal.problem()).startsWith("c-2 is healthy");
         assertThat(refusal.remedy()).isEqualTo("quorate member replace c-2 -c c");
     }
@@ -196,7 +196,7 @@ class DegradedConditionsTest {
                                                 at.probe()))
                         .refusal();
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
         assertThat(refusal.problem()).contains("an unreadable identity record");
     }
 }

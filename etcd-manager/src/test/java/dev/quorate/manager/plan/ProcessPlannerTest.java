@@ -153,7 +153,7 @@ class ProcessPlannerTest {
                 List.of(new Intent.Stop(hosts, false), new Intent.Restart(hosts, false))) {
             var decision =
                     new Planner().decide(shape.spec(3), silent, shape.history(intent), Shape.NOW);
-            assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_UNKNOWN);
+            assertThat(refusal(decision)).isEqualTo(ErrorCode.STALE_VIEW);
         }
         var accepted = new Intent.Stop(hosts, true);
         assertThat(

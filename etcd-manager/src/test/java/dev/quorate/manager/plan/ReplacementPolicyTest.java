@@ -86,7 +86,7 @@ class ReplacementPolicyTest {
                                     .withCondition(member, Kind.DATA_LOST, seconds(11))
                                     .refusal()
                                     .code())
-                    .isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+                    .isEqualTo(ErrorCode.RECORD_MISMATCH);
         }
     }
 
@@ -250,7 +250,7 @@ class ReplacementPolicyTest {
                                 NOW.minusSeconds(600),
                                 NOW.minusSeconds(300));
 
-        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.REPEATED_JOIN_FAILURE);
+        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.JOIN_FAILED);
     }
 
     @Test

@@ -108,13 +108,13 @@ class RestartPolicyTest {
         var cluster = WatchedCluster.of(HEALTHY, HEALTHY, DEAD);
         var moved = cluster.moved(3, true);
 
-        assertThat(moved.refusal().code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        assertThat(moved.refusal().code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
         assertThat(moved.refusal().remedy()).contains("member update 0000000000000003 --peer-urls");
-        assertThat(moved.stopped("c-3").refusal().code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        assertThat(moved.stopped("c-3").refusal().code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
         assertThat(cluster.moved(3, false).repair()).isNotInstanceOf(Proceed.class);
         assertThat(moved.decide(new Intent.Reconcile())).isInstanceOf(Wait.class);
         assertThat(refusal(moved.decide(new Intent.Start(List.of("h3")))))
-                .isEqualTo(ErrorCode.STALE_DATA_COPY);
+                .isEqualTo(ErrorCode.NOT_A_MEMBER);
     }
 
     /// This happens after `member update`, which requires a restart.

@@ -166,7 +166,7 @@ class FindReleaseTest {
 
         var refusal = catchThrowableOfType(OperatorException.class, found::verify);
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_BINARY_MISSING);
+        assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_NOT_FOUND);
     }
 
     @ParameterizedTest
@@ -189,7 +189,7 @@ class FindReleaseTest {
         var refusal =
                 catchThrowableOfType(OperatorException.class, () -> bench.releases().find(WANTED));
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_PINS_DAMAGED);
+        assertThat(refusal.code()).isEqualTo(ErrorCode.CHECKSUM_MISMATCH);
     }
 
     @Test

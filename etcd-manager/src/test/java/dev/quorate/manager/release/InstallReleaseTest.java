@@ -186,7 +186,7 @@ public class InstallReleaseTest {
         TestMachine.tamper(own.resolve("etcd"));
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_BINARY_CHANGED);
+        assertThat(refusal.code()).isEqualTo(ErrorCode.CHECKSUM_MISMATCH);
     }
 
     @ParameterizedTest

@@ -61,9 +61,7 @@ final class ModelHosts implements Host {
                         host,
                         machine -> {
                             if (occupied(machine, identity)) {
-                                throw new OperatorException(
-                                        Failure.REFUSED,
-                                        ErrorCode.HOST_OCCUPIED,
+                                throw ErrorCode.HOST_OCCUPIED.error(
                                         "there is already a member on " + host.name(),
                                         "The identity record was not changed.",
                                         "inspect the host");
@@ -128,7 +126,7 @@ final class ModelHosts implements Host {
         var wanted = order.identity();
         var found = machine.record();
         if (found.isEmpty()) {
-            throw refused(ErrorCode.RECORD_MISSING, machine);
+            throw refused(ErrorCode.RECORD_MISMATCH, machine);
         }
         var record = found.get();
         if (!record.managerUid().equals(wanted.managerUid())
@@ -147,7 +145,7 @@ final class ModelHosts implements Host {
             }
             case PLACED -> {
                 if (machine.data().isEmpty()) {
-                    throw refused(ErrorCode.DATA_NOT_PLACED, machine);
+                    throw refused(ErrorCode.DATA_LOST, machine);
                 }
             }
             case STARTED, JOINED -> {
@@ -182,12 +180,11 @@ final class ModelHosts implements Host {
     }
 
     private static OperatorException refused(ErrorCode code, Machine machine) {
-        return new OperatorException(
-                Failure.REFUSED,
-                code,
-                "the start guard on %s refused: %s".formatted(machine.name(), code),
-                "etcd was not started.",
-                "inspect the host");
+        return code.error(
+                        "the start guard on %s refused: %s".formatted(machine.name(), code),
+                        "etcd was not started.",
+                        "inspect the host")
+                .as(Failure.REFUSED);
     }
 
     @Override
@@ -212,9 +209,7 @@ final class ModelHosts implements Host {
                 host,
                 machine -> {
                     if (machine.process().isPresent()) {
-                        throw new OperatorException(
-                                Failure.REFUSED,
-                                ErrorCode.DATA_IN_USE,
+                        throw ErrorCode.DATA_IN_USE.error(
                                 "etcd is running on " + host.name(),
                                 "Nothing was moved.",
                                 "stop the member first");

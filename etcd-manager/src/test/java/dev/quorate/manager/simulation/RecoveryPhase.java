@@ -162,7 +162,7 @@ final class RecoveryPhase {
                     "HOST_UNREACHABLE",
                     "REPLACEMENT_LIMIT",
                     "POSSIBLE_PARTITION",
-                    "IDENTITY_MISMATCH" ->
+                    "RECORD_MISMATCH" ->
                     missing()
                             .or(this::unrecorded)
                             .map(id -> new Intent.Replace(id, Optional.empty()));

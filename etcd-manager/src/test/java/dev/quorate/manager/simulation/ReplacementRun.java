@@ -1,7 +1,6 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.control.ManagedTarget;
@@ -320,13 +319,7 @@ final class ReplacementRun implements AutoCloseable {
         Optional.ofNullable(backups.get(incarnation))
                 .ifPresent(backup -> sources.add(new Source("backup", backup)));
         return SourceChoice.select(sources, Optional.empty())
-                .orElseThrow(() ->
-                        new OperatorException(
-                                Failure.TARGET_UNREACHABLE,
-                                ErrorCode.NO_RECOVERY_SOURCE,
-                                "no source",
-                                "",
-                                ""))
+                .orElseThrow(() -> ErrorCode.NO_RECOVERY_SOURCE.error("no source", "", ""))
                 .content();
     }
 

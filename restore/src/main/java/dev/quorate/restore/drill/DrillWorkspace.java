@@ -45,11 +45,8 @@ final class DrillWorkspace implements AutoCloseable {
                         StandardOpenOption.WRITE);
         if (!locked(lock)) {
             lock.close();
-            throw new OperatorException(
-                    Failure.BUSY,
-                    ErrorCode.DRILL_IN_PROGRESS,
+            throw ErrorCode.DRILL_IN_PROGRESS.error(
                     "another drill of cluster %s is in progress".formatted(cluster),
-                    "Nothing was changed.",
                     "wait for the drill to finish, then check its result:\nquorate dr status -c "
                             + cluster);
         }
@@ -90,9 +87,7 @@ final class DrillWorkspace implements AutoCloseable {
 
     private void clear() throws IOException, InterruptedException {
         if (!new EtcdProcesses(directory).killAll(END_DEADLINE)) {
-            throw new OperatorException(
-                    Failure.FAILED,
-                    ErrorCode.DRILL_CLEANUP_FAILED,
+            throw ErrorCode.FAILED.error(
                     "cannot stop the processes of an earlier drill in %s".formatted(directory),
                     "Nothing else was changed.",
                     "kill the processes, then run the same command again");

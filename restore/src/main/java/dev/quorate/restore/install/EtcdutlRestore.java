@@ -1,7 +1,6 @@
 package dev.quorate.restore.install;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
@@ -142,9 +141,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
     }
 
     private OperatorException failed(String member, String reason) {
-        return new OperatorException(
-                Failure.FAILED,
-                ErrorCode.RESTORE_TOOL_FAILED,
+        return ErrorCode.RESTORE_TOOL_FAILED.error(
                 "%s failed to create the data directory of %s: %s"
                         .formatted(binaries.restoreTool().fileName(), member, reason),
                 "No member was started, and no partial data directory was left behind.",

@@ -14,11 +14,8 @@ public final class VersionCompatibility {
         if (target.canStartOnDataFrom(taken)) {
             return;
         }
-        throw new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.VERSION_SKEW,
+        throw ErrorCode.UNSUPPORTED_VERSION.error(
                 "cannot restore a backup of etcd %s into etcd %s".formatted(taken, target),
-                "Nothing was changed.",
                 "pass --etcd-version %s, or set that version in the spec"
                         .formatted(taken.runnable()));
     }

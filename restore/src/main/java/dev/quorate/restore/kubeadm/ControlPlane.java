@@ -1,7 +1,6 @@
 package dev.quorate.restore.kubeadm;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
@@ -34,7 +33,6 @@ import java.util.stream.Collectors;
 /// The nodes of a kubeadm cluster with stacked etcd, as their manifests describe them. Reading them
 /// does not need etcd.
 public record ControlPlane(List<Node> nodes) {
-    private static final String UNCHANGED = "Nothing was changed.";
     private static final List<String> COMPONENTS =
             List.of("kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd");
 
@@ -126,13 +124,10 @@ public record ControlPlane(List<Node> nodes) {
             }
             for (var file : files.entrySet()) {
                 if (!file.getKey().equals(path) && declares(file.getValue(), component)) {
-                    throw new OperatorException(
-                            Failure.REFUSED,
-                            ErrorCode.MANIFEST_DUPLICATE,
+                    throw ErrorCode.CONTROL_PLANE_INVALID.error(
                             "%s on node %s is a second manifest for %s, so the kubelet would keep that pod running"
                                     .formatted(
                                             Text.printable(file.getKey()), host.name(), component),
-                            UNCHANGED,
                             on(
                                     host,
                                     "mv --backup=numbered %s /etc/kubernetes/"
@@ -152,11 +147,8 @@ public record ControlPlane(List<Node> nodes) {
     }
 
     private static OperatorException unusable(HostSpec host, String path, String reason) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.MANIFEST_INVALID,
+        return ErrorCode.CONTROL_PLANE_INVALID.error(
                 "cannot restore in place: %s on node %s %s".formatted(path, host.name(), reason),
-                UNCHANGED,
                 on(host, "ls -lA " + KubeadmNode.MANIFESTS));
     }
 
@@ -254,12 +246,9 @@ public record ControlPlane(List<Node> nodes) {
     }
 
     private static OperatorException incomplete(Cluster cluster, String reason) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.NODES_INCOMPLETE,
+        return ErrorCode.CONTROL_PLANE_INVALID.error(
                 "cannot restore cluster \"%s\" in place: %s"
                         .formatted(cluster.name(), Text.printable(reason)),
-                UNCHANGED,
                 "quorate cluster adopt %1$s --ssh USER@HOST,...  # adds hosts; while etcd is down, edit `hosts` in %2$s\nquorate dr runbook -c %1$s  # or restore by hand"
                         .formatted(cluster.name(), cluster.state().specFile()));
     }

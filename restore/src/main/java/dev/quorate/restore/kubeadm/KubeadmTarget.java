@@ -1,7 +1,6 @@
 package dev.quorate.restore.kubeadm;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -120,12 +119,9 @@ public final class KubeadmTarget implements DataTarget {
         var view = cluster.observe(PROBE_TIMEOUT);
         plane.requireMembers(cluster, view, options.skipUnreachable());
         if (!version.equals(version())) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.VERSION_SKEW,
+            throw ErrorCode.UNSUPPORTED_VERSION.error(
                     "cannot restore a backup of etcd %s: the nodes run etcd %s"
                             .formatted(version, plane.version()),
-                    "Nothing was changed.",
                     "quorate backup list -c %s  # shows the other backups"
                             .formatted(cluster.name()));
         }
@@ -348,9 +344,7 @@ public final class KubeadmTarget implements DataTarget {
     private static void pause(long deadline, String problem, Node node, String component)
             throws InterruptedException {
         if (System.nanoTime() - deadline > 0) {
-            throw new OperatorException(
-                    Failure.TIMED_OUT,
-                    ErrorCode.CONTROL_PLANE_NOT_READY,
+            throw ErrorCode.TIMED_OUT.error(
                     problem,
                     "The restored data is installed on every node.",
                     ControlPlane.on(

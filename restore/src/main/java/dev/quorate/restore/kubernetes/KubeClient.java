@@ -1,7 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Waiting;
 
@@ -157,9 +156,7 @@ public final class KubeClient implements AutoCloseable {
     }
 
     private OperatorException unavailable(String reason) {
-        return new OperatorException(
-                Failure.FAILED,
-                ErrorCode.KUBE_API_UNAVAILABLE,
+        return ErrorCode.KUBE_API_UNAVAILABLE.error(
                 "cannot use the API server at %s: %s".formatted(config.server(), reason),
                 written
                         ? "Objects that were already created remain, and a second run skips them."

@@ -1,7 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
@@ -163,11 +162,8 @@ public record Kubeconfig(String cluster, String server, SSLContext tls, Optional
     }
 
     private static OperatorException invalid(Path file, String reason) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.KUBECONFIG_INVALID,
+        return ErrorCode.CONFIG_INVALID.error(
                 Text.printable("cannot use kubeconfig %s: %s".formatted(file, reason)),
-                "Nothing was changed.",
                 "kubectl config view --kubeconfig " + ShellText.quoted(file.toString()));
     }
 

@@ -56,11 +56,8 @@ public final class ObjectRestorer {
                 && ObjectRules.deletionRequested(
                                 api.get(KubeClient.path("v1", "", "namespaces", name)).body())
                         .isPresent()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.KUBE_TERMINATING,
+            throw ErrorCode.KUBE_TERMINATING.error(
                     "cannot restore into namespace %s: it is still terminating".formatted(name),
-                    "Nothing was changed.",
                     "kubectl describe namespace %s  # shows what remains; retry when the namespace is gone"
                             .formatted(ShellText.quoted(name)));
         }
@@ -97,12 +94,9 @@ public final class ObjectRestorer {
         var stored = step.entry.object().get();
         var terminating = ObjectRules.deletionRequested(stored.json()).isPresent();
         if (terminating && step.is("namespaces")) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.KUBE_TERMINATING,
+            throw ErrorCode.KUBE_TERMINATING.error(
                     "cannot restore namespace %s from this point: it was already terminating, so objects may be missing"
                             .formatted(step.key.name()),
-                    "Nothing was changed.",
                     "choose a point with --to-time that is before "
                             + step.entry.at("/metadata/deletionTimestamp").asString(""));
         }

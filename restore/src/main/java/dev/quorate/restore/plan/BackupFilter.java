@@ -16,14 +16,13 @@ record BackupFilter(RestorableCatalog catalog) {
     /// @throws OperatorException if no backup is usable
     void requireAny() {
         if (catalog.backups().backups().isEmpty()) {
-            throw new OperatorException(
-                    Failure.TARGET_UNREACHABLE,
-                    ErrorCode.NO_BACKUP,
-                    "no backups of cluster %s found in the backup store"
-                            .formatted(catalog.backups().cluster()),
-                    "Nothing was changed.",
-                    "specify another backup store with --store file:///DIR or --store"
-                            + " s3://BUCKET/PREFIX");
+            throw ErrorCode.NO_BACKUP
+                    .error(
+                            "no backups of cluster %s found in the backup store"
+                                    .formatted(catalog.backups().cluster()),
+                            "specify another backup store with --store file:///DIR or --store"
+                                    + " s3://BUCKET/PREFIX")
+                    .as(Failure.TARGET_UNREACHABLE);
         }
         if (newest(catalog::usable).isEmpty()) {
             throw newest(backup -> backup.level().verified() && !catalog.signedByTrusted(backup))
@@ -35,9 +34,7 @@ record BackupFilter(RestorableCatalog catalog) {
     Backup named(String id) {
         var backup = catalog.backups().find(id, catalog.trusted());
         if (!backup.level().verified()) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.BACKUP_DAMAGED,
+            throw ErrorCode.BACKUP_DAMAGED.error(
                     "backup %s is corrupt: %s"
                             .formatted(
                                     backup.id(),
@@ -47,7 +44,6 @@ record BackupFilter(RestorableCatalog catalog) {
                                                             ? "checksum mismatch"
                                                             : "its data is missing or has the wrong"
                                                                     + " size")),
-                    "Nothing was changed.",
                     another());
         }
         if (!catalog.signedByTrusted(backup)) {
@@ -76,27 +72,18 @@ record BackupFilter(RestorableCatalog catalog) {
     private OperatorException untrusted(Backup backup) {
         return switch (backup.signatureStatus()) {
             case SignatureStatus.Signed(var signer) ->
-                    new OperatorException(
-                            Failure.WRONG_KEY,
-                            ErrorCode.SIGNER_NOT_KNOWN,
+                    ErrorCode.SIGNER_NOT_KNOWN.error(
                             "backup %s is signed by the untrusted key %s"
                                     .formatted(backup.id(), signer.fingerprint()),
-                            "Nothing was changed.",
                             another());
             case SignatureStatus.Unsigned _ ->
-                    new OperatorException(
-                            Failure.MISMATCH,
-                            ErrorCode.NOT_SIGNED,
+                    ErrorCode.SIGNATURE_INVALID.error(
                             "backup %s is not signed, so its origin cannot be verified"
                                     .formatted(backup.id()),
-                            "Nothing was changed.",
                             another());
             case SignatureStatus.Invalid(var reason) ->
-                    new OperatorException(
-                            Failure.MISMATCH,
-                            ErrorCode.SIGNATURE_WRONG,
+                    ErrorCode.SIGNATURE_INVALID.error(
                             "backup %s has an invalid signature: %s".formatted(backup.id(), reason),
-                            "Nothing was changed.",
                             another());
         };
     }
@@ -108,22 +95,16 @@ record BackupFilter(RestorableCatalog catalog) {
                                 && backup.level().verified()
                                 && catalog.signedByTrusted(backup));
         if (imported.isPresent()) {
-            return new OperatorException(
-                    Failure.TARGET_UNREACHABLE,
-                    ErrorCode.NO_USABLE_BACKUP,
+            return ErrorCode.NO_USABLE_BACKUP.error(
                     "cluster %s has no usable backup of its own, and imported backups are never selected automatically"
                             .formatted(catalog.backups().cluster()),
-                    "Nothing was changed.",
                     "restore the newest imported backup with --to-snapshot " + imported.get().id());
         }
-        return new OperatorException(
-                Failure.TARGET_UNREACHABLE,
-                ErrorCode.NO_USABLE_BACKUP,
+        return ErrorCode.NO_USABLE_BACKUP.error(
                 "cluster %2$s has no usable backup: found %1$s, all corrupt or suspect"
                         .formatted(
                                 Text.count(catalog.backups().backups().size(), "backup"),
                                 catalog.backups().cluster()),
-                "Nothing was changed.",
                 "quorate backup verify --all -c %s\nto restore a suspect backup anyway, use --to-snapshot ID"
                         .formatted(catalog.backups().cluster()));
     }

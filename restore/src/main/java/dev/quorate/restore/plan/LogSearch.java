@@ -126,9 +126,7 @@ public record LogSearch(Reading reading) {
     }
 
     private static OperatorException unreadable(Entry segment, LogCursor cursor) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.SEGMENT_DAMAGED,
+        return ErrorCode.SEGMENT_DAMAGED.error(
                 "cannot read the archive at revision %d: %s"
                         .formatted(
                                 cursor.revision() + 1,
@@ -136,7 +134,6 @@ public record LogSearch(Reading reading) {
                                         .map(object -> object.key() + " " + object.reason())
                                         .findFirst()
                                         .orElse(segment.key() + " is missing")),
-                "Nothing was changed.",
                 "restore the last revision before that segment with --to-revision %s@%d"
                         .formatted(segment.lineage(), segment.first() - 1));
     }

@@ -28,23 +28,22 @@ public sealed interface Resolution {
             implements Resolution {
         public OperatorException exception() {
             int waiting = catalog.pendingSegments();
-            return new OperatorException(
-                    failure,
-                    code,
-                    waiting == 0
-                            ? problem
-                            : "%s; %s not been uploaded from the daemon's machine yet"
-                                    .formatted(
-                                            problem,
-                                            Text.count(
-                                                    waiting,
-                                                    "archive segment has",
-                                                    "archive segments have")),
-                    "Nothing was changed.",
-                    waiting == 0
-                            ? remedy()
-                            : "quorate daemon run  # uploads the pending segments; then retry\n"
-                                    + remedy());
+            return code.error(
+                            waiting == 0
+                                    ? problem
+                                    : "%s; %s not been uploaded from the daemon's machine yet"
+                                            .formatted(
+                                                    problem,
+                                                    Text.count(
+                                                            waiting,
+                                                            "archive segment has",
+                                                            "archive segments have")),
+                            waiting == 0
+                                    ? remedy()
+                                    : "quorate daemon run  # uploads the pending segments; then"
+                                            + " retry\n"
+                                            + remedy())
+                    .as(failure);
         }
 
         private String remedy() {

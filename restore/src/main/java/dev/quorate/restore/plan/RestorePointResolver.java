@@ -111,12 +111,9 @@ public record RestorePointResolver(
     }
 
     private OperatorException gone(String baseId, long revision) {
-        return new OperatorException(
-                Failure.TARGET_UNREACHABLE,
-                ErrorCode.SEGMENTS_MISSING,
+        return ErrorCode.SEGMENTS_MISSING.error(
                 "the archive no longer leads from backup %s to revision %d"
                         .formatted(baseId, revision),
-                "Nothing was changed.",
                 "quorate backup window -c " + catalog.backups().cluster());
     }
 

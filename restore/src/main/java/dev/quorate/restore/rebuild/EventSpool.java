@@ -88,9 +88,7 @@ public final class EventSpool implements EventSource, AutoCloseable {
     }
 
     private static OperatorException ends(LogCursor cursor, LineageId lineage, long upTo) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.SEGMENT_DAMAGED,
+        return ErrorCode.SEGMENT_DAMAGED.error(
                 "cannot restore revision %2$d: the archive is unreadable from revision %1$d: %3$s"
                         .formatted(
                                 cursor.revision() + 1,

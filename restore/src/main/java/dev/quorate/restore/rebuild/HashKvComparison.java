@@ -1,7 +1,6 @@
 package dev.quorate.restore.rebuild;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.log.segment.HashKvSample;
@@ -55,9 +54,7 @@ record HashKvComparison(Optional<HashKvSample> match, Optional<Mismatch> mismatc
     /// Returns the error for a mismatch, if there is one.
     Optional<OperatorException> refusal(Manifest base) {
         return mismatch.map(other ->
-                new OperatorException(
-                        Failure.MISMATCH,
-                        ErrorCode.ARCHIVE_CONTRADICTS_CLUSTER,
+                ErrorCode.ARCHIVE_CONTRADICTS_CLUSTER.error(
                         "HashKV mismatch: backup %s and its archive give %d at revision %d, but member %s reported %d"
                                 .formatted(
                                         base.id(),

@@ -37,9 +37,7 @@ public record RebuiltSnapshot(
             var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target);
             return new RebuiltSnapshot(inputs.chain(), inputs.leases(), rebuilt, contents, sample);
         } catch (RebuildException | SnapshotException impossible) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.REBUILD_IMPOSSIBLE,
+            throw ErrorCode.BACKUP_DAMAGED.error(
                     "cannot rebuild revision %d from backup %s: %s"
                             .formatted(
                                     inputs.chain().revision(),

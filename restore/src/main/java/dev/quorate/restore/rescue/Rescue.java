@@ -94,21 +94,15 @@ public final class Rescue {
     }
 
     static OperatorException invalid(Corruption finding) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.NOTHING_RESCUED,
+        return ErrorCode.NOTHING_RESCUED.error(
                 "the rescued data is not a valid database: " + finding.detail(),
-                "Nothing was changed.",
                 "run the same command with the data directories of other members");
     }
 
     /// Explains a fault in a mapped file, and rethrows any other error.
     public static OperatorException unreadable(InternalError fault) {
-        return new OperatorException(
-                Failure.HOST_ACCESS,
-                ErrorCode.IO_ERROR,
+        return ErrorCode.IO_ERROR.error(
                 "cannot read a data directory: the disk has failed, or a file was truncated",
-                "Nothing was changed.",
                 "stop etcd, copy the directory with ddrescue or cp, and use the copy",
                 FileBytes.truncated(fault));
     }

@@ -2,7 +2,6 @@ package dev.quorate.restore.rescue;
 
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -139,16 +138,13 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
             in.skipNBytes(Math.max(0, Files.size(log) - LOG_TAIL_BYTES));
             var tail = in.readNBytes(LOG_TAIL_BYTES);
             var lines = HostFacts.logLines(new String(tail, StandardCharsets.UTF_8));
-            return new OperatorException(
-                    Failure.FAILED,
-                    ErrorCode.RESTORE_TOOL_FAILED,
+            return ErrorCode.RESTORE_TOOL_FAILED.error(
                     "etcd %s cannot replay the log: %s %s"
                             .formatted(
                                     binaries.version(),
                                     reason,
                                     Text.printable(FailureClassifier.classify(lines).evidence()))
                             .strip(),
-                    "Nothing was changed.",
                     "check the free memory and disk space, then run the same command again");
         }
     }

@@ -122,9 +122,7 @@ public record RestoreVerifier(
     }
 
     private static OperatorException unanswered(String problem, @Nullable Throwable cause) {
-        return new OperatorException(
-                Failure.CLUSTER_UNREACHABLE,
-                ErrorCode.ETCD_TIMEOUT,
+        return ErrorCode.ETCD_TIMEOUT.error(
                 problem,
                 "The restored cluster is running but not verified.",
                 "run the same command again to resume verification",
@@ -205,9 +203,7 @@ public record RestoreVerifier(
         cluster.etcd().members(member.endpoint(), true, READ_DEADLINE);
         var other = hash(cluster, member, first.revision());
         if (other.compactRevision() == first.compactRevision() && other.hash() != first.hash()) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.MEMBERS_DIFFER,
+            throw ErrorCode.VERIFICATION_FAILED.error(
                     "members %s and %s of %s have different data at revision %d"
                             .formatted(
                                     first.member(),
@@ -273,9 +269,7 @@ public record RestoreVerifier(
 
     private static void check(boolean right, Cluster cluster, String otherwise) {
         if (!right) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.RESTORE_VERIFICATION_FAILED,
+            throw ErrorCode.VERIFICATION_FAILED.error(
                     "restored cluster %s does not match the backup: %s"
                             .formatted(cluster.name(), otherwise),
                     "The backup is unchanged. Do not let clients use the restored cluster.",

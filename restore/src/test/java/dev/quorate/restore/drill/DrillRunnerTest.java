@@ -133,8 +133,8 @@ class DrillRunnerTest {
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> runDrill(plan))
-                .satisfies(refusal ->
-                        assertThat(refusal.code()).isEqualTo(ErrorCode.STATE_DIR_TOO_NEW));
+                .satisfies(
+                        refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.STATE_TOO_NEW));
         assertThat(home.resolve("drills")).doesNotExist();
     }
 }

@@ -122,21 +122,22 @@ class ControlPlaneTest {
     void refusesAManifestThatItCannotUse(String from, String to, String problem) {
         files.put(DIRECTORY + "etcd.yaml", ETCD.replace(from, to));
 
-        assertRefused(ErrorCode.MANIFEST_INVALID, "etcd.yaml on node cp1 " + problem);
+        assertRefused(ErrorCode.CONTROL_PLANE_INVALID, "etcd.yaml on node cp1 " + problem);
     }
 
     @Test
     void refusesAMissingManifest() {
         files.remove(DIRECTORY + "kube-scheduler.yaml");
 
-        assertRefused(ErrorCode.MANIFEST_INVALID, "kube-scheduler.yaml on node cp1 is missing");
+        assertRefused(
+                ErrorCode.CONTROL_PLANE_INVALID, "kube-scheduler.yaml on node cp1 is missing");
     }
 
     @Test
     void refusesASecondManifestWhateverItsName() {
         files.put(DIRECTORY + "old", pod("kube-apiserver"));
 
-        assertRefused(ErrorCode.MANIFEST_DUPLICATE, DIRECTORY + "old on node cp1");
+        assertRefused(ErrorCode.CONTROL_PLANE_INVALID, DIRECTORY + "old on node cp1");
     }
 
     @Test
@@ -150,7 +151,7 @@ class ControlPlaneTest {
     @Test
     void readsAStoppedManifestUnlessACopyHasTakenItsPlace() {
         files.put(DIRECTORY + ".quorate-stopped/etcd.yaml", ETCD);
-        assertRefused(ErrorCode.MANIFEST_DUPLICATE, DIRECTORY + "etcd.yaml on node cp1");
+        assertRefused(ErrorCode.CONTROL_PLANE_INVALID, DIRECTORY + "etcd.yaml on node cp1");
 
         files.remove(DIRECTORY + "etcd.yaml");
         assertThat(check().text()).isEqualTo(ETCD);

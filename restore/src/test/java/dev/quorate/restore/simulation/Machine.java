@@ -1,7 +1,6 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
@@ -120,12 +119,12 @@ final class Machine implements Host {
                 () -> {
                     var placed = memberData;
                     if (placed == null) {
-                        throw new OperatorException(
-                                Failure.REFUSED,
-                                dev.quorate.ErrorCode.DATA_NOT_PLACED,
-                                "there is no data on " + host.name(),
-                                "etcd was not started.",
-                                "inspect the host");
+                        throw dev.quorate.ErrorCode.DATA_LOST
+                                .error(
+                                        "there is no data on " + host.name(),
+                                        "etcd was not started.",
+                                        "inspect the host")
+                                .as(Failure.REFUSED);
                     }
                     if (!running) {
                         world.invariants().starting(placed);

@@ -160,12 +160,12 @@ final class SimulatedProcess implements HeldLock {
     }
 
     private static OperatorException unreachable() {
-        return new OperatorException(
-                Failure.STORE_UNREACHABLE,
-                dev.quorate.ErrorCode.STORE_UNREACHABLE,
-                "the backup store does not respond",
-                "The result of the request is unknown.",
-                "run the same command again");
+        return dev.quorate.ErrorCode.STORE_UNREACHABLE
+                .error(
+                        "the backup store does not respond",
+                        "The result of the request is unknown.",
+                        "run the same command again")
+                .as(Failure.STORE_UNREACHABLE);
     }
 
     @Override

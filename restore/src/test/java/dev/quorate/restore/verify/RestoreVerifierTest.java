@@ -208,7 +208,7 @@ class RestoreVerifierTest {
                             (_, _, _) -> Optional.of("they differ"));
 
             assertThat(same.verify(cluster).revision()).isEqualTo(40);
-            expectRefusal(ErrorCode.RESTORE_VERIFICATION_FAILED, other, cluster);
+            expectRefusal(ErrorCode.VERIFICATION_FAILED, other, cluster);
         }
     }
 }

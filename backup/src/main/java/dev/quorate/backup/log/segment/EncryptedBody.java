@@ -24,9 +24,7 @@ public final class EncryptedBody {
     public static InputStream open(InputStream encrypted, Segment segment, AgeIdentities identities)
             throws IOException {
         if (!identities.any()) {
-            throw new OperatorException(
-                    Failure.WRONG_KEY,
-                    ErrorCode.IDENTITY_NEEDED,
+            throw ErrorCode.IDENTITY_NEEDED.error(
                     "cannot decrypt %s without an identity: it is encrypted for %s"
                             .formatted(describe(segment), recipients(segment)),
                     "Nothing was read or written.",
@@ -40,9 +38,7 @@ public final class EncryptedBody {
                 throw new SegmentException(
                         Kind.CHAIN_BROKEN, "decryption failed: " + failure.getMessage(), failure);
             }
-            throw new OperatorException(
-                    Failure.WRONG_KEY,
-                    ErrorCode.WRONG_IDENTITY,
+            throw ErrorCode.WRONG_IDENTITY.error(
                     "cannot decrypt %s with the given identities: it is encrypted for %s"
                             .formatted(describe(segment), recipients(segment)),
                     "Nothing was read or written.",

@@ -1,7 +1,6 @@
 package dev.quorate.backup.store.fs;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import org.jspecify.annotations.Nullable;
@@ -47,7 +46,7 @@ final class DirectoryFailures {
         }
         if (reason.contains("Read-only file system")) {
             return failure(
-                    ErrorCode.STORE_READ_ONLY,
+                    ErrorCode.STORE_DENIED,
                     "cannot write to %s: read-only file system".formatted(root),
                     "remount it read-write, or choose another backup store in spec.backup.store or"
                             + " with --store",
@@ -96,7 +95,7 @@ final class DirectoryFailures {
 
     static OperatorException unexpectedFile(Path path, String what) {
         return failure(
-                ErrorCode.STORE_FOREIGN_FILE,
+                ErrorCode.STORE_FAILED,
                 "%s in the backup store is %s".formatted(path, what),
                 "move it out of the store; only Quorate should write there",
                 null);
@@ -104,7 +103,7 @@ final class DirectoryFailures {
 
     static OperatorException noLinks(Path root, Throwable cause) {
         return failure(
-                ErrorCode.STORE_NO_HARD_LINKS,
+                ErrorCode.STORE_FAILED,
                 "the file system of %s does not support hard links, which atomic writes require"
                         .formatted(root),
                 "choose a directory on another file system, or an s3:// store",
@@ -113,13 +112,7 @@ final class DirectoryFailures {
 
     private static OperatorException failure(
             ErrorCode code, String problem, String remedy, @Nullable Throwable cause) {
-        return new OperatorException(
-                Failure.STORE_UNREACHABLE,
-                code,
-                problem,
-                "No object in the backup store was changed.",
-                remedy,
-                cause);
+        return code.error(problem, "No object in the backup store was changed.", remedy, cause);
     }
 
     private static String reason(IOException e) {

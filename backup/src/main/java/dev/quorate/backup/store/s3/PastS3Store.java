@@ -4,8 +4,6 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
@@ -88,12 +86,9 @@ public final class PastS3Store implements BackupStore {
 
     private Stream<Version> versions(String prefix) throws IOException {
         if (!checked && protection().equals(StoreProtection.NONE)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.STORE_NOT_VERSIONED,
+            throw ErrorCode.USAGE.error(
                     "cannot read %s as of an earlier time: the bucket is not versioned"
                             .formatted(address),
-                    "Nothing was changed.",
                     "run the command without --store-time");
         }
         checked = true;
@@ -153,7 +148,7 @@ public final class PastS3Store implements BackupStore {
                                     && Objects.equals(
                                             page.nextVersionIdMarker(), versionMarker)))) {
                 throw S3Listing.unusable(
-                        ErrorCode.STORE_LIST_CUT_OFF,
+                        ErrorCode.STORE_FAILED,
                         "it is truncated but cannot be continued",
                         "use a server that supports ListObjectVersions");
             }

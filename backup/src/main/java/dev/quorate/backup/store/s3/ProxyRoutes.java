@@ -1,8 +1,6 @@
 package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 
 import org.apache.hc.client5.http.auth.AuthScope;
 import org.apache.hc.client5.http.auth.Credentials;
@@ -106,9 +104,7 @@ final class ProxyRoutes extends DefaultRoutePlanner {
         } catch (URISyntaxException | IllegalArgumentException _) {
             // The exception's message repeats the URL, which may contain a password.
         }
-        throw new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.STORE_PROXY_FAILED,
+        throw ErrorCode.CONFIG_INVALID.error(
                 "%s is not the URL of an HTTP proxy".formatted(variable),
                 "Nothing was read or written.",
                 "set %s to http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, with special characters percent-encoded"

@@ -1,7 +1,6 @@
 package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.s3.S3Settings.Setting;
@@ -76,9 +75,7 @@ final class S3Connection implements AutoCloseable {
         try {
             return ProfileFile.defaultProfileFile();
         } catch (RuntimeException e) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.STORE_CREDENTIALS_FAILED,
+            throw ErrorCode.CONFIG_INVALID.error(
                     "cannot read the AWS profiles: " + e.getMessage(),
                     "Nothing was read or written.",
                     "correct ~/.aws/config and ~/.aws/credentials, or the files in AWS_CONFIG_FILE"
@@ -216,9 +213,7 @@ final class S3Connection implements AutoCloseable {
                 .or(() -> settings.endpoint().map(_ -> Region.US_EAST_1))
                 .or(() -> found(new DefaultAwsRegionProviderChain()))
                 .orElseThrow(() ->
-                        new OperatorException(
-                                Failure.BAD_INPUT,
-                                ErrorCode.STORE_REGION_MISSING,
+                        ErrorCode.CONFIG_INVALID.error(
                                 "cannot determine the region of %s".formatted(settings.address()),
                                 "Nothing was read or written.",
                                 "set %s or AWS_REGION".formatted(settings.regionOrigin())));
@@ -256,9 +251,7 @@ final class S3Connection implements AutoCloseable {
 
     private static OperatorException unreadable(
             Setting file, String why, @Nullable Throwable cause) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.STORE_CA_UNREADABLE,
+        return ErrorCode.CONFIG_INVALID.error(
                 "cannot use the CA file %s: %s".formatted(file.value(), why),
                 "Nothing was read or written.",
                 "set %s to the PEM file of the CA that signed the server's certificate"

@@ -1,7 +1,6 @@
 package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -80,7 +79,7 @@ final class S3Failures {
     OperatorException ofCredentials(RuntimeException e, ProxyRoutes stsRoutes) {
         if (credentials.isEmpty()) {
             return denied(
-                    ErrorCode.STORE_NO_CREDENTIALS,
+                    ErrorCode.STORE_LOGIN_FAILED,
                     "no credentials found for %s".formatted(server()),
                     "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set AWS_PROFILE",
                     e);
@@ -97,7 +96,7 @@ final class S3Failures {
         return ofProxy(e, stsRoutes, "STS for " + credentials.get())
                 .orElseGet(() ->
                         denied(
-                                ErrorCode.STORE_CREDENTIALS_FAILED,
+                                ErrorCode.STORE_LOGIN_FAILED,
                                 "cannot get credentials from %s: %s"
                                         .formatted(credentials.get(), reason),
                                 reason.contains("PKIX")
@@ -156,7 +155,7 @@ final class S3Failures {
         return switch (code(e)) {
             case "InvalidAccessKeyId" ->
                     denied(
-                            ErrorCode.STORE_KEY_UNKNOWN,
+                            ErrorCode.STORE_LOGIN_FAILED,
                             "%s does not recognize the access key (InvalidAccessKeyId)"
                                     .formatted(server()),
                             "check that the access key from %s is correct for this server"
@@ -164,21 +163,21 @@ final class S3Failures {
                             e);
             case "SignatureDoesNotMatch" ->
                     denied(
-                            ErrorCode.STORE_SECRET_WRONG,
+                            ErrorCode.STORE_LOGIN_FAILED,
                             "%s rejected the secret key (SignatureDoesNotMatch)"
                                     .formatted(server()),
                             "check the secret key from " + keysOrigin(),
                             e);
             case "ExpiredToken", "TokenRefreshRequired", "InvalidToken" ->
                     denied(
-                            ErrorCode.STORE_TOKEN_EXPIRED,
+                            ErrorCode.STORE_LOGIN_FAILED,
                             "%s rejected the session token as expired or invalid (%s)"
                                     .formatted(server(), code(e)),
                             "log in again, or renew AWS_SESSION_TOKEN and its keys",
                             e);
             case "NoSuchBucket" ->
                     denied(
-                            ErrorCode.STORE_BUCKET_MISSING,
+                            ErrorCode.STORE_MISSING,
                             "%s has no bucket %s (NoSuchBucket)"
                                     .formatted(server(), address.bucket()),
                             "check the bucket name in %s, or create the bucket; Quorate does not create buckets"
@@ -215,7 +214,7 @@ final class S3Failures {
         }
         if (status == 429 || (status >= 500 && status != 501)) {
             return failure(
-                    ErrorCode.STORE_BUSY,
+                    ErrorCode.STORE_UNREACHABLE,
                     "%s returned %s after %s"
                             .formatted(
                                     server(),
@@ -228,14 +227,14 @@ final class S3Failures {
         }
         if (status == 400 && code(e).isEmpty() && settings.plaintext()) {
             return failure(
-                    ErrorCode.STORE_NOT_S3,
+                    ErrorCode.STORE_FAILED,
                     "%s returned 400 without an S3 error code".formatted(server()),
                     NOTHING_WRITTEN,
                     "if the port uses TLS, use https:// in " + settings.endpointOrigin(),
                     e);
         }
         return failure(
-                ErrorCode.STORE_REFUSED,
+                ErrorCode.STORE_FAILED,
                 "%s returned %s for %s%s"
                         .formatted(
                                 server(), statusLine(e), operation.permission(), messageSuffix(e)),
@@ -277,7 +276,7 @@ final class S3Failures {
                                                 difference.isNegative() ? "behind" : "ahead of"))
                         .orElse("too far from");
         return denied(
-                ErrorCode.STORE_CLOCK_SKEW,
+                ErrorCode.STORE_LOGIN_FAILED,
                 "this machine's clock is %s the clock of %s (%s)"
                         .formatted(howMuch, server(), code(e)),
                 "synchronize this machine's clock (chronyc makestep, or timedatectl set-ntp true)",
@@ -292,7 +291,7 @@ final class S3Failures {
                                         .filter(Matcher::find)
                                         .map(found -> found.group(1)));
         return denied(
-                ErrorCode.STORE_REGION_WRONG,
+                ErrorCode.STORE_MISSING,
                 "bucket %s is not in the configured region%s (%s)"
                         .formatted(
                                 address.bucket(),
@@ -307,7 +306,7 @@ final class S3Failures {
 
     private OperatorException timedOut(Throwable e, S3Operation operation) {
         return failure(
-                ErrorCode.STORE_TIMEOUT,
+                ErrorCode.STORE_UNREACHABLE,
                 "the request to %s timed out".formatted(server()),
                 operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
                 "check the network and %s, then run the command again"
@@ -335,7 +334,7 @@ final class S3Failures {
                     // The HTTP client prefixes the reason with the address.
                     var reason = String.valueOf(refused.getMessage()).replaceFirst(".*: ", "");
                     return denied(
-                            ErrorCode.STORE_CONNECTION_REFUSED,
+                            ErrorCode.STORE_UNREACHABLE,
                             "cannot reach %s: %s".formatted(server(), reason),
                             "check the host and port in %s, and that the server is running"
                                     .formatted(settings.endpointOrigin()),
@@ -368,7 +367,7 @@ final class S3Failures {
                             .formatted(settings.option("--s3-path-style", "pathStyle"));
         }
         return denied(
-                ErrorCode.STORE_HOST_UNKNOWN,
+                ErrorCode.STORE_UNREACHABLE,
                 "cannot reach %s: unknown host".formatted(server()),
                 hint,
                 e);
@@ -378,14 +377,14 @@ final class S3Failures {
         var message = String.valueOf(tls.getMessage());
         if (message.contains("PKIX") || message.contains("unable to find valid certification")) {
             return denied(
-                    ErrorCode.STORE_TLS_UNTRUSTED,
+                    ErrorCode.STORE_TLS_FAILED,
                     "the certificate of %s is not signed by a trusted CA".formatted(server()),
                     "set %s to a PEM file with the server's CA".formatted(settings.caOrigin()),
                     e);
         }
         if (tls instanceof SSLPeerUnverifiedException || message.contains("subject alternative")) {
             return denied(
-                    ErrorCode.STORE_TLS_NAME,
+                    ErrorCode.STORE_TLS_FAILED,
                     "the certificate of %s does not match the host name: %s"
                             .formatted(server(), truncate(message)),
                     "use a host name from the certificate in " + settings.endpointOrigin(),
@@ -393,7 +392,7 @@ final class S3Failures {
         }
         if (message.contains("Unsupported or unrecognized SSL message")) {
             return denied(
-                    ErrorCode.STORE_TLS_MISSING,
+                    ErrorCode.STORE_TLS_FAILED,
                     "%s does not use TLS on this port".formatted(server()),
                     "use the TLS port in %s, or http:// for an unencrypted connection"
                             .formatted(settings.endpointOrigin()),
@@ -423,8 +422,7 @@ final class S3Failures {
                         .filter(_ -> code != ErrorCode.STORE_PROXY_FAILED)
                         .map(", through %s"::formatted)
                         .orElse("");
-        return new OperatorException(
-                Failure.STORE_UNREACHABLE, code, problem + hop, unchanged, remedy + test, cause);
+        return code.error(problem + hop, unchanged, remedy + test, cause);
     }
 
     String server() {

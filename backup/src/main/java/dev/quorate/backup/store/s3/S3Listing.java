@@ -1,7 +1,6 @@
 package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
@@ -70,7 +69,7 @@ final class S3Listing implements Iterator<StoredObject> {
         complete = !Boolean.TRUE.equals(response.isTruncated());
         if (!complete && following == null) {
             throw unusable(
-                    ErrorCode.STORE_LIST_CUT_OFF,
+                    ErrorCode.STORE_FAILED,
                     "it is truncated but has no continuation token",
                     "use a server that supports ListObjectsV2");
         }
@@ -97,16 +96,14 @@ final class S3Listing implements Iterator<StoredObject> {
 
     private static OperatorException unordered(String what) {
         return unusable(
-                ErrorCode.STORE_LIST_UNORDERED,
+                ErrorCode.STORE_FAILED,
                 what,
                 "use a server or bucket type that lists keys in order, such as an S3 general"
                         + " purpose bucket");
     }
 
     static OperatorException unusable(ErrorCode code, String what, String remedy) {
-        return new OperatorException(
-                Failure.STORE_UNREACHABLE,
-                code,
+        return code.error(
                 "invalid listing from the backup store: %s".formatted(what),
                 "No object in the backup store was changed.",
                 remedy);

@@ -1,7 +1,6 @@
 package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.KeyPrefix;
@@ -257,9 +256,7 @@ public final class S3Store implements BackupStore {
     }
 
     private OperatorException vanished(ObjectKey key) {
-        return new OperatorException(
-                Failure.STORE_UNREACHABLE,
-                ErrorCode.STORE_WRITE_LOST,
+        return ErrorCode.STORE_FAILED.error(
                 "%s/%s was uploaded, but the store does not return it".formatted(address, key),
                 "No other object was changed.",
                 "run the command again");

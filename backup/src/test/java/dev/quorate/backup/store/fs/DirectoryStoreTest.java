@@ -146,13 +146,13 @@ class DirectoryStoreTest implements StoreContract {
             for (var key : List.of("prod/precious", "prod/new", "link")) {
                 var followed = new ObjectKey(key);
                 assertRefused(
-                        ErrorCode.STORE_FOREIGN_FILE,
+                        ErrorCode.STORE_FAILED,
                         () -> store.put(followed, SOURCE, PutCondition.ALWAYS));
-                assertRefused(ErrorCode.STORE_FOREIGN_FILE, () -> store.open(followed, 0));
-                assertRefused(ErrorCode.STORE_FOREIGN_FILE, () -> store.find(followed));
-                assertRefused(ErrorCode.STORE_FOREIGN_FILE, () -> store.delete(followed));
+                assertRefused(ErrorCode.STORE_FAILED, () -> store.open(followed, 0));
+                assertRefused(ErrorCode.STORE_FAILED, () -> store.find(followed));
+                assertRefused(ErrorCode.STORE_FAILED, () -> store.delete(followed));
             }
-            assertRefused(ErrorCode.STORE_FOREIGN_FILE, () -> store.list("prod/"));
+            assertRefused(ErrorCode.STORE_FAILED, () -> store.list("prod/"));
             assertThat(store.list("")).isEmpty();
         }
         assertThat(outside).isDirectoryContaining("glob:**precious");
@@ -203,8 +203,7 @@ class DirectoryStoreTest implements StoreContract {
             store.put(new ObjectKey("prod"), SOURCE, PutCondition.IF_ABSENT);
 
             assertRefused(
-                    ErrorCode.STORE_FOREIGN_FILE,
-                    () -> store.put(KEY, SOURCE, PutCondition.IF_ABSENT));
+                    ErrorCode.STORE_FAILED, () -> store.put(KEY, SOURCE, PutCondition.IF_ABSENT));
             assertThat(store.find(KEY)).isEmpty();
         }
     }
@@ -215,11 +214,9 @@ class DirectoryStoreTest implements StoreContract {
 
         try (var store = Stores.open(address())) {
             assertRefused(
-                    ErrorCode.STORE_FOREIGN_FILE,
-                    () -> store.put(KEY, SOURCE, PutCondition.IF_ABSENT));
+                    ErrorCode.STORE_FAILED, () -> store.put(KEY, SOURCE, PutCondition.IF_ABSENT));
             assertRefused(
-                    ErrorCode.STORE_FOREIGN_FILE,
-                    () -> store.put(KEY, SOURCE, PutCondition.ALWAYS));
+                    ErrorCode.STORE_FAILED, () -> store.put(KEY, SOURCE, PutCondition.ALWAYS));
         }
     }
 

@@ -43,8 +43,7 @@ class S3ListingTest {
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             refusal ->
-                                    assertThat(refusal.code())
-                                            .isEqualTo(ErrorCode.STORE_LIST_CUT_OFF));
+                                    assertThat(refusal.code()).isEqualTo(ErrorCode.STORE_FAILED));
         } finally {
             server.stop(0);
         }

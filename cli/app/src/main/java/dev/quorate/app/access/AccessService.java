@@ -2,7 +2,6 @@ package dev.quorate.app.access;
 
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
@@ -52,12 +51,8 @@ public record AccessService(AppContext app) {
         var all = id.equals("all");
         var revoked = list().stream().filter(each -> all || each.id().equals(id)).toList();
         if (revoked.isEmpty() && !all) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NO_SUCH_CREDENTIAL,
-                    "no token, session or login link has this ID",
-                    "Nothing was changed.",
-                    "quorate ui --list");
+            throw ErrorCode.NOT_FOUND.error(
+                    "no token, session or login link has this ID", "quorate ui --list");
         }
         credentials().revoke(revoked);
         return revoked;
@@ -99,11 +94,6 @@ public record AccessService(AppContext app) {
     }
 
     private static OperatorException unavailable(String cause, String remedy) {
-        return new OperatorException(
-                Failure.FAILED,
-                ErrorCode.DASHBOARD_UNAVAILABLE,
-                "the dashboard is not available: " + cause,
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.FAILED.error("the dashboard is not available: " + cause, remedy);
     }
 }

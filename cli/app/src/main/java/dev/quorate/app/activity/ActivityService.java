@@ -1,8 +1,6 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.status.RecoveryStatus;
@@ -101,11 +99,8 @@ public final class ActivityService {
 
     RecoveryPlan plan(String cluster, Planning planning) throws IOException, InterruptedException {
         if (!plans.tryAcquire()) {
-            throw new OperatorException(
-                    Failure.BUSY,
-                    ErrorCode.PLANS_BUSY,
+            throw ErrorCode.BUSY.error(
                     "cannot plan a restore now: two other plans are in progress",
-                    "Nothing was changed.",
                     "quorate restore plan -c %s --latest  # or try again shortly"
                             .formatted(cluster));
         }

@@ -17,7 +17,7 @@ final class AdoptionErrors {
     private AdoptionErrors() {}
 
     static OperatorException badInput(ErrorCode code, String problem, String remedy) {
-        return new OperatorException(Failure.BAD_INPUT, code, problem, UNCHANGED, remedy);
+        return code.error(problem, UNCHANGED, remedy).as(Failure.BAD_INPUT);
     }
 
     /// @param what names the file, for example `the key file`
@@ -25,7 +25,7 @@ final class AdoptionErrors {
         var problem = "cannot read %s %s: ".formatted(what, file);
         if (cause instanceof AccessDeniedException) {
             return badInput(
-                    ErrorCode.CREDENTIALS_UNREADABLE,
+                    ErrorCode.CREDENTIALS_INVALID,
                     problem
                             + "permission denied for user "
                             + System.getProperty("user.name")
@@ -33,7 +33,7 @@ final class AdoptionErrors {
                     "run the same command with sudo");
         }
         return badInput(
-                ErrorCode.CREDENTIALS_UNREADABLE,
+                ErrorCode.CREDENTIALS_INVALID,
                 problem
                         + (cause instanceof NoSuchFileException
                                 ? "no such file"

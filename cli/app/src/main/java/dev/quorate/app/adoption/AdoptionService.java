@@ -241,15 +241,7 @@ public record AdoptionService(AppContext app) {
             for (var file : temporary.entrySet()) {
                 problem = problem.replace(file.getValue().toString(), file.getKey().toString());
             }
-            throw problem.equals(failed.problem())
-                    ? failed
-                    : new OperatorException(
-                            failed.failure(),
-                            failed.code(),
-                            problem,
-                            failed.unchanged(),
-                            failed.remedy(),
-                            failed);
+            throw failed.withProblem(problem);
         } finally {
             for (var file : temporary.values()) {
                 Files.deleteIfExists(file);
@@ -317,15 +309,16 @@ public record AdoptionService(AppContext app) {
             if (problem.code() != ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
                 throw problem.withUnchanged(NOT_REGISTERED);
             }
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    problem.code(),
-                    "%s/%s already has backups that were not made from this state directory"
-                            .formatted(address, spec.name()),
-                    NOT_REGISTERED + " The existing backups are unchanged.",
-                    "use another cluster name or store prefix, or continue these backups with cluster adopt and the fingerprint of their signing key\nquorate backup list -c %s%s  # the existing backups"
-                            .formatted(spec.name(), ShellText.arguments(address.arguments())),
-                    problem);
+            throw problem.code()
+                    .error(
+                            "%s/%s already has backups that were not made from this state directory"
+                                    .formatted(address, spec.name()),
+                            NOT_REGISTERED + " The existing backups are unchanged.",
+                            "use another cluster name or store prefix, or continue these backups with cluster adopt and the fingerprint of their signing key\nquorate backup list -c %s%s  # the existing backups"
+                                    .formatted(
+                                            spec.name(), ShellText.arguments(address.arguments())),
+                            problem)
+                    .as(Failure.REFUSED);
         }
     }
 
@@ -447,12 +440,9 @@ public record AdoptionService(AppContext app) {
     /// @throws OperatorException [Failure#REFUSED] if the cluster is managed
     public boolean isProtected(Cluster cluster) throws IOException {
         if (!cluster.isExternal()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.CLUSTER_MANAGED,
+            throw ErrorCode.NOT_APPLICABLE.error(
                     "cannot forget cluster \"%s\": Quorate manages its members and certificates"
                             .formatted(cluster.name()),
-                    "Nothing was changed.",
                     "quorate cluster destroy %s  # stops it and quarantines its data"
                             .formatted(cluster.name()));
         }

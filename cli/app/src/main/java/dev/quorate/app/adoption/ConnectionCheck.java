@@ -3,7 +3,6 @@ package dev.quorate.app.adoption;
 import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
@@ -99,9 +98,7 @@ public final class ConnectionCheck {
             }
         }
         if (responses.isEmpty()) {
-            throw new OperatorException(
-                    Failure.CLUSTER_UNREACHABLE,
-                    ErrorCode.CLUSTER_UNREACHABLE,
+            throw ErrorCode.CLUSTER_UNREACHABLE.error(
                     "no endpoint responded: " + String.join("; ", warnings),
                     AdoptionErrors.UNCHANGED,
                     "check that etcd is running, and that --endpoints lists its client URLs");
@@ -211,7 +208,7 @@ public final class ConnectionCheck {
                                                 .formatted(Text.printable(reported))));
         if (version.compareTo(OLDEST) < 0) {
             throw badInput(
-                    ErrorCode.ETCD_TOO_OLD,
+                    ErrorCode.UNSUPPORTED_VERSION,
                     "%s runs etcd %s, but 3.4 or later is required".formatted(url, version),
                     "upgrade etcd to 3.4 or later");
         }
@@ -246,7 +243,7 @@ public final class ConnectionCheck {
         var user = spec.login().map(ExternalSpec.Login::user).or(tls::commonName);
         if (user.isEmpty() || text.contains("user name is empty")) {
             return badInput(
-                    ErrorCode.LOGIN_REQUIRED,
+                    ErrorCode.LOGIN_FAILED,
                     "authentication is enabled, but no user was given: " + text,
                     "add --user root --password-file FILE");
         }

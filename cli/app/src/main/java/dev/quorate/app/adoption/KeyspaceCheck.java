@@ -100,7 +100,7 @@ final class KeyspaceCheck {
             }
             if (!same) {
                 throw AdoptionErrors.badInput(
-                        ErrorCode.KEYS_DIFFER,
+                        ErrorCode.ENDPOINTS_DIFFER,
                         "%s shows other keys than its snapshot (%d and %d at revision %d), as a gRPC proxy with --namespace does"
                                 .formatted(url, shown, keys, revision),
                         "list the client URLs of the etcd members themselves in --endpoints");

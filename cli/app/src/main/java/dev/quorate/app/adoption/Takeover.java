@@ -67,7 +67,7 @@ record Takeover(
         if (spec.filter(old -> old.external().isEmpty() && !old.backup().escrow().isEmpty())
                 .isPresent()) {
             throw refused(
-                    ErrorCode.CLUSTER_MANAGED,
+                    ErrorCode.NOT_APPLICABLE,
                     "the backups belong to a managed cluster, and adopting it would overwrite the"
                             + " escrow of its CA keys",
                     "recover its manager with dr recover-manager, or use another store prefix");
@@ -98,7 +98,7 @@ record Takeover(
 
     private static OperatorException refused(ErrorCode code, String problem, String remedy) {
         var failure = code == ErrorCode.SIGNER_NOT_KNOWN ? Failure.WRONG_KEY : Failure.REFUSED;
-        return new OperatorException(failure, code, problem, "Nothing was changed.", remedy);
+        return code.error(problem, remedy).as(failure);
     }
 
     /// Keeps the earlier backup settings that no option names. The defaults would stop encrypting,

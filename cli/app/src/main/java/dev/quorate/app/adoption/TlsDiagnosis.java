@@ -59,7 +59,7 @@ final class TlsDiagnosis {
             throw badInput(e.code(), e.problem(), e.remedy());
         } catch (IOException e) {
             throw badInput(
-                    ErrorCode.CREDENTIALS_UNREADABLE,
+                    ErrorCode.CREDENTIALS_INVALID,
                     "cannot read the TLS files: " + e.getMessage(),
                     "run the same command again");
         }
@@ -98,7 +98,7 @@ final class TlsDiagnosis {
         if (!spec.usesTls()) {
             if (result.served().isPresent()) {
                 throw badInput(
-                        ErrorCode.ENDPOINT_SCHEME,
+                        ErrorCode.TLS_FAILED,
                         "%s expects TLS, but the endpoint uses http://: %s"
                                 .formatted(endpoint, error),
                         "use --endpoints https://%s with --cacert, and with --cert and --key if etcd requires them"
@@ -113,7 +113,7 @@ final class TlsDiagnosis {
             case HandshakeResult.NoTls _, HandshakeResult.Broken _ -> {
                 if (servesPlainHttp(endpoint)) {
                     throw badInput(
-                            ErrorCode.ENDPOINT_SCHEME,
+                            ErrorCode.TLS_FAILED,
                             "%s does not use TLS, but the endpoint uses https://: %s"
                                     .formatted(endpoint, error),
                             "use --endpoints http://" + endpoint);
@@ -144,13 +144,13 @@ final class TlsDiagnosis {
         // The JDK checks the name only after it has accepted the chain.
         if (reason.startsWith("No subject alternative") || reason.startsWith("No name matching")) {
             return badInput(
-                    ErrorCode.SERVER_CERT_NAME,
+                    ErrorCode.TLS_FAILED,
                     "%s is not valid for %s, only for %s: %s"
                             .formatted(subject, endpoint.address(), Tls.hosts(served), reason),
                     "use a name or address from the certificate in --endpoints");
         }
         return badInput(
-                ErrorCode.SERVER_CERT_UNTRUSTED,
+                ErrorCode.TLS_FAILED,
                 "%s is not signed by %s (its issuer is %s): %s"
                         .formatted(
                                 subject,
@@ -165,12 +165,12 @@ final class TlsDiagnosis {
     private OperatorException rejected(Endpoint endpoint, String reason) {
         if (client.isEmpty()) {
             return badInput(
-                    ErrorCode.CLIENT_CERT_REQUIRED,
+                    ErrorCode.TLS_FAILED,
                     "%s requires a client certificate: %s".formatted(endpoint, reason),
                     "add --cert FILE --key FILE");
         }
         return badInput(
-                ErrorCode.CLIENT_CERT_REJECTED,
+                ErrorCode.TLS_FAILED,
                 "%s rejected the client certificate %s (its issuer is %s): %s"
                         .formatted(
                                 endpoint,

@@ -99,9 +99,7 @@ public record BackupScope(
         try {
             return DnsLabel.parse(name).text();
         } catch (IllegalArgumentException invalid) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.NAME_INVALID,
+            throw ErrorCode.USAGE.error(
                     "invalid cluster name in -c %s: %s".formatted(name, invalid.getMessage()),
                     "Nothing was attempted.",
                     "quorate cluster list",
@@ -152,15 +150,12 @@ public record BackupScope(
     private static OperatorException unknown(
             StateDirectory stateDirectory, String name, Optional<StoreAddress> given)
             throws IOException {
-        return new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.NO_SUCH_CLUSTER,
+        return ErrorCode.NO_SUCH_CLUSTER.error(
                 "cluster \"%s\" not found in %s%s"
                         .formatted(
                                 name,
                                 stateDirectory.stateStore().location(""),
                                 given.map(address -> " or in " + address).orElse("")),
-                "Nothing was changed.",
                 given.isPresent()
                         ? stateDirectory.clusters().isEmpty()
                                 ? "quorate backup list%s  # lists the clusters in the store"
@@ -230,9 +225,7 @@ public record BackupScope(
     }
 
     private OperatorException untrusted(String cause) {
-        return new OperatorException(
-                Failure.WRONG_KEY,
-                ErrorCode.SIGNER_NOT_KNOWN,
+        return ErrorCode.SIGNER_NOT_KNOWN.error(
                 "cannot use the backups of cluster %s: %s".formatted(name(), cause),
                 "Nothing was changed." + (verified ? "" : " " + claimedSigner()),
                 TRUST_REMEDY);

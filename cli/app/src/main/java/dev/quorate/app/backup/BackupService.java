@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -154,9 +153,7 @@ public record BackupService(AppContext app, BackupScope scope) {
     private void requireSignedBy(VerifyingKey key, BackupInfo backup) {
         var problem = backup.source().signatureStatus().problem("backup " + backup.id(), key);
         if (problem.isPresent()) {
-            throw new OperatorException(
-                    Failure.WRONG_KEY,
-                    ErrorCode.SIGNER_NOT_KNOWN,
+            throw ErrorCode.SIGNER_NOT_KNOWN.error(
                     problem.get(),
                     "Nothing was downloaded.",
                     "quorate backup list -c %s  # shows the signer of each backup"

@@ -1,7 +1,6 @@
 package dev.quorate.app.backup;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
@@ -159,21 +158,16 @@ public record CopyService(BackupScope scope, InstantSource clock) {
         try (var objects = target.list(new RepositoryLayout(scope.name()).successions())) {
             var _ = objects.findFirst();
         } catch (OperatorException failed) {
-            throw new OperatorException(
-                    failed.failure(),
-                    failed.code(),
-                    "cannot copy to %s: %s".formatted(to, failed.problem()),
-                    "Nothing was copied.",
-                    "quorate backup list -c %s%s  # tests access to the target"
-                            .formatted(scope.name(), ShellText.arguments(to.arguments())),
-                    failed);
+            throw failed.withProblem("cannot copy to %s: %s".formatted(to, failed.problem()))
+                    .withUnchanged("Nothing was copied.")
+                    .withRemedy(
+                            "quorate backup list -c %s%s  # tests access to the target"
+                                    .formatted(scope.name(), ShellText.arguments(to.arguments())));
         }
     }
 
     private static OperatorException usage(String problem) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.USAGE,
+        return ErrorCode.USAGE.error(
                 problem,
                 "Nothing was copied.",
                 "name another store with --to file:///DIR or --to s3://BUCKET/PREFIX");

@@ -3,8 +3,6 @@ package dev.quorate.app.backup;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
@@ -216,12 +214,9 @@ public record SnapshotFileService(AppContext app) {
                 .anyMatch(backup ->
                         backup.id().equals(snapshot.id())
                                 && !backup.lineage().equals(snapshot.lineage()))) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.OBJECT_EXISTS,
+            throw ErrorCode.ALREADY_EXISTS.error(
                     "cannot import %s: backup %s has the same time and revision, but other content"
                             .formatted(snapshot.file(), snapshot.id()),
-                    "Nothing was changed.",
                     "touch %s  # then run the same command again"
                             .formatted(ShellText.quoted(snapshot.file().toString())));
         }

@@ -3,7 +3,6 @@ package dev.quorate.app.backup;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -141,11 +140,8 @@ public record VerifyService(AppContext app, BackupScope scope) {
     }
 
     private OperatorException noBackup() {
-        return new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.NO_BACKUP,
+        return ErrorCode.NO_BACKUP.error(
                 "cluster %s has no backup in %s".formatted(scope.name(), scope.address()),
-                "Nothing was changed.",
                 "quorate backup now -c " + scope.name());
     }
 

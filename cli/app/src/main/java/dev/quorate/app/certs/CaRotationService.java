@@ -60,14 +60,11 @@ public record CaRotationService(AppContext app) {
                         .map(member -> member.member().label())
                         .toList();
         if (view.membership().isEmpty() || !unhealthy.isEmpty()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.VOTERS_DOWN,
+            throw ErrorCode.VOTERS_DOWN.error(
                     "cannot rotate the CAs while members are unhealthy: "
                             + (unhealthy.isEmpty()
                                     ? "no member responds"
                                     : String.join(", ", unhealthy)),
-                    "Nothing was changed.",
                     "quorate cluster status -c %s  # then start or replace them"
                             .formatted(cluster.name()));
         }

@@ -3,7 +3,6 @@ package dev.quorate.app.certs;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.certs.CertificateStatus.Kind;
@@ -198,9 +197,7 @@ public final class CertificateRenewal {
 
     private void checkTime(long startNanos) {
         if (System.nanoTime() - startNanos > timeout.toNanos()) {
-            throw new OperatorException(
-                    Failure.TIMED_OUT,
-                    ErrorCode.TIMED_OUT,
+            throw ErrorCode.TIMED_OUT.error(
                     "certificate renewal timed out after %s".formatted(Text.duration(timeout)),
                     "Completed renewals are kept. The remaining certificates were not changed.",
                     "run the same command to resume");

@@ -3,7 +3,6 @@ package dev.quorate.app.certs;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
@@ -170,9 +169,7 @@ public record CertificateService(AppContext app) {
 
     private static void requireAbsent(Path file) {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.FILE_EXISTS,
+            throw ErrorCode.FILE_EXISTS.error(
                     file + " already exists",
                     "No certificate was issued and no file was changed.",
                     "move the file, or choose another directory with --out");
@@ -249,19 +246,13 @@ public record CertificateService(AppContext app) {
     private static OperatorException memberNotFound(
             Cluster cluster, String member, List<String> skipped) {
         if (skipped.isEmpty()) {
-            return new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NO_SUCH_MEMBER,
+            return ErrorCode.NO_SUCH_MEMBER.error(
                     "cluster %s has no member '%s'".formatted(cluster.name(), member),
-                    "Nothing was changed.",
                     "quorate member list -c " + cluster.name());
         }
-        return new OperatorException(
-                Failure.HOST_ACCESS,
-                ErrorCode.HOST_UNRESPONSIVE,
+        return ErrorCode.HOST_COMMAND_FAILED.error(
                 "member '%s' was not found on the hosts that responded; %s"
                         .formatted(member, String.join("; ", skipped)),
-                "Nothing was changed.",
                 "quorate certs renew -c %s  # renews the members on the other hosts"
                         .formatted(cluster.name()));
     }

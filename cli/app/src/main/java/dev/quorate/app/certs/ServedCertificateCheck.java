@@ -1,7 +1,6 @@
 package dev.quorate.app.certs;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.certs.ServedCertificate.Match;
 import dev.quorate.certs.HandshakeResult;
@@ -105,9 +104,7 @@ record ServedCertificateCheck(Cluster cluster) {
     private OperatorException notServed(TlsEndpoint endpoint, HandshakeResult handshake)
             throws IOException {
         var served = ServedCertificate.of(handshake, serial(endpoint));
-        return new OperatorException(
-                Failure.FAILED,
-                ErrorCode.CERT_NOT_SERVED,
+        return ErrorCode.CERT_NOT_SERVED.error(
                 "cannot verify the new certificate: the %s serves %s%s"
                         .formatted(
                                 endpoint,

@@ -38,12 +38,7 @@ public record ChangePlan(
     /// @throws OperatorException [Failure#REFUSED] if the planner refuses it
     public void requireAllowed() {
         if (preview.steps().isEmpty() && preview.end() instanceof Refuse refuse) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    refuse.code(),
-                    refuse.problem(),
-                    "Nothing was changed.",
-                    refuse.remedy());
+            throw refuse.error();
         }
     }
 

@@ -293,9 +293,7 @@ public record ChangeService(AppContext app) {
                         .filter(voter -> !voter.member().id().equals(member))
                         .count();
         if (others > desired.members()) {
-            throw new OperatorException(
-                    Failure.BUSY,
-                    ErrorCode.CONFLICT,
+            throw ErrorCode.CONFLICT.error(
                     "member %s of cluster \"%s\" was replaced after this plan was made"
                             .formatted(member, cluster.name()),
                     "Nothing was changed by this command.",
@@ -308,9 +306,7 @@ public record ChangeService(AppContext app) {
     private static void requireSpecUnchanged(Cluster cluster, ClusterSpec expected)
             throws IOException {
         if (!cluster.spec().equals(expected)) {
-            throw new OperatorException(
-                    Failure.BUSY,
-                    ErrorCode.CONFLICT,
+            throw ErrorCode.CONFLICT.error(
                     "the spec of cluster \"%s\" changed after this plan was made"
                             .formatted(cluster.name()),
                     "Nothing was changed by this command.",

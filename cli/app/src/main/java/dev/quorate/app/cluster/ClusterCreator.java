@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -143,10 +142,7 @@ public record ClusterCreator(AppContext app) {
         }
         var origin = existing.get().record().origin();
         if (!origin.isEmpty()) {
-            throw inProgress(
-                    ErrorCode.RESTORE_IN_PROGRESS,
-                    name,
-                    "a restore from %s was interrupted".formatted(origin));
+            throw inProgress(name, "a restore from %s was interrupted".formatted(origin));
         }
         try (var cluster = clusters.open(name)) {
             return cluster.hasSteps() ? Optional.of(cluster.spec()) : Optional.empty();
@@ -169,7 +165,6 @@ public record ClusterCreator(AppContext app) {
                                             .orElse(true);
             if (!matches) {
                 throw inProgress(
-                        ErrorCode.CREATE_IN_PROGRESS,
                         request.name(),
                         "a creation with a different spec (%s, etcd %s) was interrupted"
                                 .formatted(
@@ -197,25 +192,18 @@ public record ClusterCreator(AppContext app) {
             throws IOException, InterruptedException {
         var spec = new SpecLoader(app, progress).readAny(file);
         if (name != null && !spec.name().equals(name)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.USAGE,
+            throw ErrorCode.USAGE.error(
                     "%s describes cluster \"%s\", not \"%s\"".formatted(file, spec.name(), name),
-                    "Nothing was changed.",
                     "quorate cluster create %s -f %s"
                             .formatted(spec.name(), ShellText.quoted(file.toString())));
         }
         return spec;
     }
 
-    private OperatorException inProgress(ErrorCode code, String name, String cause)
-            throws IOException {
+    private OperatorException inProgress(String name, String cause) throws IOException {
         try (var cluster = app.open(name)) {
-            return new OperatorException(
-                    Failure.REFUSED,
-                    code,
+            return ErrorCode.UNFINISHED.error(
                     "cannot create cluster \"%s\": %s".formatted(name, cause),
-                    "Nothing was changed.",
                     IncompleteLifecycle.unfinishedBootstrap(cluster).orElseThrow().remedy());
         }
     }

@@ -1,8 +1,6 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.status.OutdatedSpec;
@@ -109,12 +107,9 @@ public record ClusterService(AppContext app) {
         var leader =
                 view.leader()
                         .orElseThrow(() ->
-                                new OperatorException(
-                                        Failure.REFUSED,
-                                        ErrorCode.NO_LEADER,
+                                ErrorCode.NO_LEADER.error(
                                         "cannot transfer leadership: the healthy voters report no"
                                                 + " common leader",
-                                        "Nothing was changed.",
                                         "quorate cluster status -c " + cluster.name()));
         var target =
                 Optional.ofNullable(member)

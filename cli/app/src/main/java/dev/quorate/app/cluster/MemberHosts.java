@@ -150,12 +150,9 @@ public final class MemberHosts {
             throw unreachable(cluster);
         }
         if (!view.membership().get().confirmed()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.STALE_VIEW,
+            throw ErrorCode.STALE_VIEW.error(
                     "cannot confirm the member list of cluster \"%s\": no quorum read succeeded"
                             .formatted(cluster),
-                    "Nothing was changed.",
                     "quorate cluster apply -c %s  # bring the unhealthy members back"
                             .formatted(cluster));
         }
@@ -165,12 +162,9 @@ public final class MemberHosts {
     /// Checks that the cluster's spec lists the host.
     static void requireInSpec(Cluster cluster, String host) throws IOException {
         if (cluster.spec().host(host).isEmpty()) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.USAGE,
+            throw ErrorCode.USAGE.error(
                     "host \"%s\" is not in the spec of cluster \"%s\""
                             .formatted(host, cluster.name()),
-                    "Nothing was changed.",
                     "choose one of the hosts in " + cluster.state().specFile());
         }
     }
@@ -195,11 +189,8 @@ public final class MemberHosts {
     }
 
     private static OperatorException occupied(String host, String cause, String cluster) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.HOST_OCCUPIED,
+        return ErrorCode.HOST_OCCUPIED.error(
                 "host %s is not free: %s".formatted(host, cause),
-                "Nothing was changed.",
                 "quorate member list -c %s  # then choose another host, or name none"
                         .formatted(cluster));
     }
@@ -217,20 +208,14 @@ public final class MemberHosts {
     }
 
     static OperatorException unreachable(String cluster) {
-        return new OperatorException(
-                Failure.CLUSTER_UNREACHABLE,
-                ErrorCode.NO_MEMBER_LIST,
+        return ErrorCode.CLUSTER_UNREACHABLE.error(
                 "cannot get the member list of cluster \"%s\" from any member".formatted(cluster),
-                "Nothing was changed.",
                 "quorate cluster status -c " + cluster);
     }
 
     private static OperatorException unknown(String text, String cluster) {
-        return new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.NO_SUCH_MEMBER,
+        return ErrorCode.NO_SUCH_MEMBER.error(
                 "cluster \"%s\" has no member \"%s\"".formatted(cluster, text),
-                "Nothing was changed.",
                 "quorate member list -c " + cluster);
     }
 }

@@ -1,8 +1,6 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.status.StatusService;
@@ -127,12 +125,9 @@ public record MemberService(AppContext app) {
         var view = cluster.observe(AppContext.PROBE_TIMEOUT);
         var voters = MemberHosts.voters(view, cluster.name());
         if (voters >= VOTERS_MAX) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.TOO_MANY_VOTERS,
+            throw ErrorCode.TOO_MANY_VOTERS.error(
                     "cannot add a member: cluster \"%s\" has %d voters and the maximum is %d"
                             .formatted(cluster.name(), voters, VOTERS_MAX),
-                    "Nothing was changed.",
                     "quorate member list -c " + cluster.name());
         }
         if (host != null) {
@@ -191,12 +186,9 @@ public record MemberService(AppContext app) {
         if (openIntent(cluster) instanceof Intent.Replace interrupted
                 && cluster.names(interrupted.target()).contains(member)) {
             if (host != null && !interrupted.onto().equals(onto)) {
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.UNFINISHED,
+                throw ErrorCode.UNFINISHED.error(
                         "cannot replace %s on host %s: an unfinished replacement was started without that host"
                                 .formatted(member, host),
-                        "Nothing was changed.",
                         "quorate %s  # finish it first"
                                 .formatted(replaceCommand(cluster, member, interrupted.onto())));
             }

@@ -69,12 +69,9 @@ public record OperationService(AppContext app) {
                         .findFirst();
         if (found.isEmpty()) {
             warnings.forEach(progress::note);
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NO_SUCH_OPERATION,
+            throw ErrorCode.NOT_FOUND.error(
                     "operation \"%s\" not found in %s"
                             .formatted(id, app.stateDirectory().stateStore().location("")),
-                    "Nothing was changed.",
                     "quorate ops list --all");
         }
         return found.get();
@@ -168,11 +165,7 @@ public record OperationService(AppContext app) {
     }
 
     private static OperatorException notResumable(String id, String cause, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.NOT_RESUMABLE,
-                "cannot resume operation %s: %s".formatted(id, cause),
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.NOT_APPLICABLE.error(
+                "cannot resume operation %s: %s".formatted(id, cause), remedy);
     }
 }

@@ -1,7 +1,6 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
@@ -72,12 +71,9 @@ public record QuarantineService(AppContext app) {
                 cluster.spec()
                         .host(host)
                         .orElseThrow(() ->
-                                new OperatorException(
-                                        Failure.NOT_FOUND,
-                                        ErrorCode.NO_SUCH_HOST,
+                                ErrorCode.NOT_FOUND.error(
                                         "cluster \"%s\" has no host \"%s\""
                                                 .formatted(cluster.name(), host),
-                                        "Nothing was changed.",
                                         "quorate member quarantine list -c " + cluster.name()));
         return new PurgePlan(cluster, found, name);
     }
@@ -119,9 +115,7 @@ public record QuarantineService(AppContext app) {
                 .filter(message ->
                         message.contains("No space left") || message.contains("quota exceeded"))
                 .map(message ->
-                        new OperatorException(
-                                Failure.HOST_ACCESS,
-                                ErrorCode.STATE_DIR_FULL,
+                        ErrorCode.IO_ERROR.error(
                                 "cannot write the lock file in %s: %s"
                                         .formatted(directory, message),
                                 "Nothing was deleted.",

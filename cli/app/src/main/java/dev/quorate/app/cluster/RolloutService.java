@@ -354,9 +354,7 @@ public record RolloutService(AppContext app) {
             if (auth.enabled()
                     && rollout.from().version().minor() == 4
                     && rollout.to().version().minor() == 5) {
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.UPGRADE_UNSUPPORTED,
+                throw ErrorCode.UPGRADE_UNSUPPORTED.error(
                         "etcd does not support an upgrade from 3.4 to 3.5 while authentication is"
                                 + " enabled",
                         "No member was changed.",
@@ -422,9 +420,7 @@ public record RolloutService(AppContext app) {
                                 .equals(rollout.to().etcd().flags().get("v2-deprecation"))) {
                     var problem = cluster.hosts().checkV2Store(host.spec(), from);
                     if (problem.isPresent()) {
-                        throw new OperatorException(
-                                Failure.REFUSED,
-                                ErrorCode.UPGRADE_UNSUPPORTED,
+                        throw ErrorCode.UPGRADE_UNSUPPORTED.error(
                                 "etcd 3.6 cannot start with v2 data, and `etcdutl check v2store` failed on host %s: %s"
                                         .formatted(host.name(), Text.printable(problem.get())),
                                 "No member was changed.",
@@ -467,13 +463,13 @@ public record RolloutService(AppContext app) {
                     rollout.upgrade()
                             ? UpgradePath.command(cluster.name(), rollout.from().version())
                             : "quorate cluster apply -c " + cluster.name();
-            return new OperatorException(
-                    Failure.FAILED,
-                    failure.code(),
-                    failure.problem(),
-                    "The previous spec is stored again. No further member was restarted.",
-                    "%s\n%s  # also rolls back members that were restarted earlier"
-                            .formatted(failure.remedy(), undo));
+            return failure.code()
+                    .error(
+                            failure.problem(),
+                            "The previous spec is stored again. No further member was restarted.",
+                            "%s\n%s  # also rolls back members that were restarted earlier"
+                                    .formatted(failure.remedy(), undo))
+                    .as(Failure.FAILED);
         }
         if (failure.unchanged().equals("Nothing was changed.")
                 && failure.code() != ErrorCode.LOCK_LOST) {

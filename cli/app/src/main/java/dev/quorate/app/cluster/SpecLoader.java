@@ -1,7 +1,6 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
@@ -155,11 +154,6 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
     }
 
     private static OperatorException notApplicable(String problem, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.SPEC_NOT_APPLICABLE,
-                problem,
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.SPEC_NOT_APPLICABLE.error(problem, remedy);
     }
 }

@@ -3,7 +3,6 @@ package dev.quorate.app.doctor;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.manager.host.ssh.HostKey;
@@ -55,11 +54,8 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
         var names = hosts.stream().map(HostSpec::name).toList();
         for (var name : replace) {
             if (!names.contains(name)) {
-                throw new OperatorException(
-                        Failure.NOT_FOUND,
-                        ErrorCode.NO_SUCH_HOST,
+                throw ErrorCode.NOT_FOUND.error(
                         "there is no server \"%s\"".formatted(name),
-                        "Nothing was changed.",
                         "choose one of " + String.join(", ", names));
             }
         }
@@ -70,9 +66,7 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
                     changed.stream()
                             .map(item -> " --replace " + item.host())
                             .collect(Collectors.joining());
-            throw new OperatorException(
-                    Failure.HOST_ACCESS,
-                    ErrorCode.SSH_HOST_KEY_CHANGED,
+            throw ErrorCode.SSH_HOST_KEY_CHANGED.error(
                     problems(changed),
                     "No key was recorded.",
                     "quorate host trust %s%s  # only after a reinstallation; otherwise the connection may be intercepted"
@@ -175,9 +169,7 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
         return missed.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        new OperatorException(
-                                Failure.HOST_ACCESS,
-                                ErrorCode.HOST_UNREACHABLE,
+                        ErrorCode.HOST_UNREACHABLE.error(
                                 problems(missed),
                                 "No key was recorded for %s."
                                         .formatted(

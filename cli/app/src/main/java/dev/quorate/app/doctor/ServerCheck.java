@@ -169,16 +169,15 @@ public record ServerCheck(AppContext app, Servers servers) {
                 .forEach(item -> progress.note("warning: " + Text.printable(item.describe())));
         var failed = report.with(CheckStatus.FAILED);
         if (!failed.isEmpty()) {
-            throw new OperatorException(
-                            report.accessFailed() ? Failure.HOST_ACCESS : Failure.REFUSED,
-                            ErrorCode.HOST_CHECK_FAILED,
+            throw ErrorCode.HOST_CHECK_FAILED
+                    .error(
                             Text.count(failed.size(), "host check")
                                     + " failed:"
                                     + failed.stream()
                                             .map(item -> "\n  " + item.describe())
                                             .collect(Collectors.joining()),
-                            "Nothing was changed.",
                             report.remedies(CheckStatus.FAILED))
+                    .as(report.accessFailed() ? Failure.HOST_ACCESS : Failure.REFUSED)
                     .with("checks", failed);
         }
         // A missing binary must not stop the operation after a learner was added.

@@ -1,7 +1,6 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.backup.inspect.ShellText;
@@ -41,12 +40,9 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
                         .external()
                         .filter(external -> !external.hosts().isEmpty())
                         .isEmpty()) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.USAGE,
+            throw ErrorCode.USAGE.error(
                     "cluster \"%s\" has no hosts that are reached over SSH"
                             .formatted(servers.spec.name()),
-                    "Nothing was changed.",
                     servers.spec.external().isPresent()
                             ? "quorate cluster adopt %s --ssh USER@HOST  # adds hosts"
                                     .formatted(servers.spec.name())

@@ -78,8 +78,7 @@ record DefragJob(InstantSource clock) implements Job {
     }
 
     private static OperatorException deferred(String problem) {
-        return new OperatorException(
-                Failure.BUSY, ErrorCode.PREEMPTED, problem, "Completed steps are kept.", "");
+        return ErrorCode.PREEMPTED.error(problem, "Completed steps are kept.", "");
     }
 
     /// Ends the operation before its next step if a command wants the lock or has paused the

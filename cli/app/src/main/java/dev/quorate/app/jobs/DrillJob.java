@@ -59,12 +59,8 @@ final class DrillJob implements Job {
     @Override
     public Outcome run(Task task) throws IOException, InterruptedException {
         if (!permit.tryAcquire()) {
-            throw new OperatorException(
-                    Failure.BUSY,
-                    ErrorCode.DRILL_IN_PROGRESS,
-                    "a drill of another cluster is in progress; only one drill runs at a time",
-                    "Nothing was changed.",
-                    "");
+            throw ErrorCode.DRILL_IN_PROGRESS.error(
+                    "a drill of another cluster is in progress; only one drill runs at a time", "");
         }
         try (var preemption = Preemption.watch(task.cluster().state().locks())) {
             return runPreemptibly(preemption, () -> drillIfDecryptable(task));
@@ -124,9 +120,7 @@ final class DrillJob implements Job {
             Preemption preemption, Exception interruption) {
         var _ = Thread.interrupted();
         if (preemption.preempted()) {
-            throw new OperatorException(
-                    Failure.BUSY,
-                    ErrorCode.PREEMPTED,
+            throw ErrorCode.PREEMPTED.error(
                     "the drill was interrupted by a command and will restart after it",
                     "The scratch cluster was removed.",
                     "",
@@ -218,11 +212,8 @@ final class DrillJob implements Job {
                 && RepositorySummary.read(cluster.state())
                         .flatMap(RepositorySummary::newest)
                         .isEmpty()) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NO_BACKUP_YET,
+            throw ErrorCode.NO_BACKUP_YET.error(
                     "cluster %s has no known backup yet".formatted(cluster.name()),
-                    "Nothing was changed.",
                     "quorate backup now -c " + cluster.name());
         }
     }
@@ -265,9 +256,7 @@ final class DrillJob implements Job {
                                     Text.seconds(drill.phases().total())));
         }
         if (!compared(drill)) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.DRILL_FAILED,
+            throw ErrorCode.DRILL_FAILED.error(
                     "the drill failed: " + drill.problem().orElseThrow(),
                     "The cluster was not changed.",
                     remedy);

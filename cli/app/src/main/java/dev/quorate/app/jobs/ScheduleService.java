@@ -3,7 +3,6 @@ package dev.quorate.app.jobs;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
@@ -160,23 +159,17 @@ public record ScheduleService(AppContext app) {
         var names = Arrays.stream(JobType.values()).map(JobType::text).toList();
         var index = names.indexOf(name.toLowerCase(Locale.ROOT));
         if (index < 0) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.NO_SUCH_SCHEDULE,
+            throw ErrorCode.USAGE.error(
                     "unknown schedule '%s'; expected one of: %s"
                             .formatted(name, String.join(", ", names)),
-                    "Nothing was changed.",
                     "quorate backup schedule list -c " + cluster.name());
         }
         var schedule =
                 new ScheduleRecords(cluster.state())
                         .schedule(JobType.values()[index], cluster.spec());
         if (schedule.isEmpty()) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NOT_SCHEDULED,
+            throw ErrorCode.NOT_FOUND.error(
                     "the spec of %s has no %s schedule".formatted(cluster.name(), names.get(index)),
-                    "Nothing was changed.",
                     "add the schedule to a copy of %s\nquorate cluster apply -c %s -f COPY"
                             .formatted(cluster.state().specFile(), cluster.name()));
         }

@@ -1,8 +1,6 @@
 package dev.quorate.app.kube;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
@@ -253,25 +251,19 @@ public record ObjectService(
         var builtIn = found.stream().filter(key -> key.group().isEmpty()).toList();
         var keys = (builtIn.isEmpty() ? found : builtIn).stream().sorted(ORDER).toList();
         if (keys.isEmpty()) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NO_SUCH_OBJECT,
+            throw ErrorCode.NO_SUCH_OBJECT.error(
                     filter.text() + " does not exist at this point",
-                    "Nothing was changed.",
                     "quorate kube history%s%s  # shows when it existed"
                             .formatted(ShellText.arguments(filter.arguments()), sourceOptions));
         }
         if (keys.size() > 1) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.USAGE,
+            throw ErrorCode.USAGE.error(
                     "%s matches %d objects, such as %s and %s"
                             .formatted(
                                     filter.text(),
                                     keys.size(),
                                     keys.get(0).text(),
                                     keys.get(1).text()),
-                    "Nothing was changed.",
                     "add -n NAMESPACE, or write the kind as KIND.GROUP");
         }
         return keys.getFirst();

@@ -2,8 +2,6 @@ package dev.quorate.app.maintenance;
 
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangePlan;
@@ -88,12 +86,7 @@ public record DefragService(AppContext app) {
                     "quorate backup archive status -c %s  # the daemon must be archiving\nor, to give up the unarchived history, apply a spec with backup.archive.enabled: false"
                             .formatted(cluster.name());
             if (limit == 0 && required) {
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.NOT_ARCHIVED,
-                        problem,
-                        "Nothing was changed.",
-                        remedy);
+                throw ErrorCode.UNSAFE.error(problem, remedy);
             }
             progress.note("warning: " + problem);
             progress.note("next:  " + remedy.replace("\n", "\n       "));

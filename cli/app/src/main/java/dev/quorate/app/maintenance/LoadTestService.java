@@ -54,13 +54,12 @@ public record LoadTestService(AppContext app) {
         var view = cluster.observe(AppContext.PROBE_TIMEOUT);
         var status = "quorate cluster status -c " + cluster.name();
         if (view.leader().isEmpty()) {
-            throw new OperatorException(
-                    view.answers().isEmpty() ? Failure.CLUSTER_UNREACHABLE : Failure.REFUSED,
-                    ErrorCode.NO_QUORUM,
-                    "cannot run a load test: no member with quorum responds"
-                            + view.endpointProblem(),
-                    "Nothing was changed.",
-                    status);
+            throw ErrorCode.NO_QUORUM
+                    .error(
+                            "cannot run a load test: no member with quorum responds"
+                                    + view.endpointProblem(),
+                            status)
+                    .as(view.answers().isEmpty() ? Failure.CLUSTER_UNREACHABLE : Failure.REFUSED);
         }
         if (!view.alarms().isEmpty()) {
             throw refused(
@@ -78,7 +77,7 @@ public record LoadTestService(AppContext app) {
                         .orElseThrow();
         if (size > quota / 100 * QUOTA_PERCENT_MAX) {
             throw refused(
-                    ErrorCode.QUOTA_MARGIN,
+                    ErrorCode.UNSAFE,
                     "the database could reach %s, more than %d%% of its quota of %s"
                             .formatted(Text.size(size), QUOTA_PERCENT_MAX, Text.size(quota)),
                     "lower --rate or --duration%s\nquorate cluster defrag -c %s --compact  # or free space first"
@@ -115,12 +114,7 @@ public record LoadTestService(AppContext app) {
     }
 
     private static OperatorException refused(ErrorCode code, String cause, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                code,
-                "cannot run a load test: " + cause,
-                "Nothing was changed.",
-                remedy);
+        return code.error("cannot run a load test: " + cause, remedy).as(Failure.REFUSED);
     }
 
     /// Runs the test and deletes its keys.
@@ -166,9 +160,7 @@ public record LoadTestService(AppContext app) {
                 load.cancel(true);
             }
         } catch (EtcdException failed) {
-            throw new OperatorException(
-                    Failure.FAILED,
-                    ErrorCode.FAILED,
+            throw ErrorCode.FAILED.error(
                     "the load test did not finish: " + failed.getMessage(),
                     expiry,
                     "quorate cluster status -c " + cluster.name(),

@@ -1,8 +1,6 @@
 package dev.quorate.app.notify;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 
 import java.io.IOException;
@@ -22,9 +20,7 @@ public record NotificationService(AppContext app) {
         var home = app.stateDirectory().root();
         var config = DaemonConfig.read(home);
         if (config.channels().isEmpty()) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.NO_CHANNEL,
+            throw ErrorCode.CONFIG_INVALID.error(
                     "no notification channel is configured in " + home.resolve(DaemonConfig.FILE),
                     "Nothing was sent.",
                     "add this line to the file: notifications: [{webhook: {url:"

@@ -175,30 +175,20 @@ record InPlaceCluster(
 
     private static void refuseIf(Optional<Refuse> decision) {
         if (decision.isPresent()) {
-            var refuse = decision.get();
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    refuse.code(),
-                    refuse.problem(),
-                    "Nothing was changed.",
-                    refuse.remedy());
+            throw decision.get().error();
         }
     }
 
     /// Both texts have `%s` or `%1$s` for the cluster's name.
     OperatorException refused(ErrorCode code, String problem, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                code,
-                problem.formatted(handle.name()),
-                "Nothing was changed.",
-                remedy.formatted(handle.name()));
+        return code.error(problem.formatted(handle.name()), remedy.formatted(handle.name()))
+                .as(Failure.REFUSED);
     }
 
     void requireNoQuorum(ClusterView view) {
         if (QuorumStarter.hasQuorum(view)) {
             throw refused(
-                    ErrorCode.QUORUM_EXISTS,
+                    ErrorCode.NOT_APPLICABLE,
                     "cluster \"%s\" has quorum, so there is nothing to recover",
                     "quorate cluster status -c %1$s  # shows how to repair the other members\n"
                         + "quorate restore plan -c %1$s --to-time now-15m  # if the data is wrong");

@@ -183,7 +183,7 @@ public final class InPlaceService implements Closeable {
                 ReplacementPlanner.source(cluster.record(), report, request)
                         .orElseThrow(() ->
                                 cluster.refused(
-                                        ErrorCode.NOTHING_TO_UNDO,
+                                        ErrorCode.NOT_APPLICABLE,
                                         "cluster \"%s\" has never been restored in place",
                                         "quorate backup window -c %s  # shows the points that can"
                                                 + " be restored"));
@@ -215,7 +215,7 @@ public final class InPlaceService implements Closeable {
                 && cluster.wasUnfinished(request)
                 && !cluster.restoring()) {
             throw cluster.refused(
-                    ErrorCode.RESTORE_FINISHED,
+                    ErrorCode.NOT_APPLICABLE,
                     "the in-place restore of cluster \"%s\" has already finished",
                     "quorate cluster status -c %s");
         }

@@ -1,7 +1,6 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
@@ -106,21 +105,13 @@ public record ManagerRecovery(
     private static OperatorException withOthers(List<OperatorException> errors) {
         var first = errors.getFirst();
         var problems = errors.stream().map(OperatorException::problem).toList();
-        return new OperatorException(
-                first.failure(),
-                first.code(),
-                String.join("\n", problems),
-                "Nothing was changed.",
-                first.remedy());
+        return first.withProblem(String.join("\n", problems));
     }
 
     private OperatorException notFound(@Nullable String name, List<String> names) {
-        return new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.NO_SUCH_CLUSTER,
+        return ErrorCode.NO_SUCH_CLUSTER.error(
                 "%s found in %s"
                         .formatted(name == null ? "no clusters" : "no cluster " + name, address),
-                "Nothing was changed.",
                 names.isEmpty()
                         ? "check --store: it is the folder above the cluster's name"
                         : "choose one of %s with -c NAME".formatted(String.join(", ", names)));
@@ -132,11 +123,8 @@ public record ManagerRecovery(
         requireUnused(directory.clusterDirectory(name));
         if (!repository.escrow().exists()) {
             var store = ShellText.arguments(address.arguments());
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.ESCROW_MISSING,
+            throw ErrorCode.ESCROW_MISSING.error(
                     "there is no escrow of cluster \"%s\" in %s".formatted(name, address),
-                    "Nothing was changed.",
                     ("quorate cluster adopt %1$s --discover%2$s --trust FINGERPRINT  # if it was"
                          + " adopted: continues its backups\n"
                          + "quorate restore run -c %1$s --latest --as NEW_NAME -f SPEC%2$s --trust"
@@ -171,12 +159,9 @@ public record ManagerRecovery(
 
     private static void requireUnused(StoredClusterState state) throws IOException {
         if (EscrowArchive.wouldReplace(state) && !state.store().exists(state.key(INCOMPLETE))) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.CLUSTER_EXISTS,
+            throw ErrorCode.CLUSTER_EXISTS.error(
                     "cluster \"%s\" already has state in %s"
                             .formatted(state.name(), state.store().location("")),
-                    "Nothing was changed.",
                     "quorate cluster status -c %s\nto recover it anyway, set QUORATE_HOME to an empty directory, or QUORATE_STATE to an empty prefix"
                             .formatted(state.name()));
         }

@@ -139,27 +139,28 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                 sources.stream()
                         .map(source -> source.name() + ": " + source.problem().orElse("usable"))
                         .collect(Collectors.joining("; "));
-        return new OperatorException(
-                from.isPresent() ? Failure.BAD_INPUT : Failure.TARGET_UNREACHABLE,
-                ErrorCode.NO_RECOVERY_SOURCE,
-                "%s (%s)"
-                        .formatted(
-                                from.map(name -> "cannot recover from " + name)
-                                        .orElse("no member's data and no backup can be recovered"),
-                                found),
-                "Nothing was changed.",
-                from.isPresent()
-                        ? "run the same command with a usable source, or without --from"
-                        : sources.stream()
-                                        .filter(source -> source.revision().isPresent())
-                                        .map(source ->
-                                                "quorate dr recover-quorum -c %s --from %s --dry-run  # shows what is lost\n"
-                                                        .formatted(
-                                                                cluster.handle().name(),
-                                                                source.name()))
-                                        .collect(Collectors.joining())
-                                + "quorate backup window -c %1$s  # checks the store, and shows older data\nquorate restore run -c %1$s --latest --in-place  # if there is older data\nquorate restore run -c %1$s --from-file FILE --in-place  # if you have a snapshot file"
-                                        .formatted(cluster.handle().name()));
+        return ErrorCode.NO_RECOVERY_SOURCE
+                .error(
+                        "%s (%s)"
+                                .formatted(
+                                        from.map(name -> "cannot recover from " + name)
+                                                .orElse(
+                                                        "no member's data and no backup can be"
+                                                                + " recovered"),
+                                        found),
+                        from.isPresent()
+                                ? "run the same command with a usable source, or without --from"
+                                : sources.stream()
+                                                .filter(source -> source.revision().isPresent())
+                                                .map(source ->
+                                                        "quorate dr recover-quorum -c %s --from %s --dry-run  # shows what is lost\n"
+                                                                .formatted(
+                                                                        cluster.handle().name(),
+                                                                        source.name()))
+                                                .collect(Collectors.joining())
+                                        + "quorate backup window -c %1$s  # checks the store, and shows older data\nquorate restore run -c %1$s --latest --in-place  # if there is older data\nquorate restore run -c %1$s --from-file FILE --in-place  # if you have a snapshot file"
+                                                .formatted(cluster.handle().name()))
+                .as(from.isPresent() ? Failure.BAD_INPUT : Failure.TARGET_UNREACHABLE);
     }
 
     /// Marks a member that the daemon has found to differ. Its data can still be structurally

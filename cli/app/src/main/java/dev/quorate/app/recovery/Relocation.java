@@ -1,8 +1,6 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.SpecLoader;
@@ -59,12 +57,9 @@ record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressL
         var spec = wanted.withHosts(hosts);
         if (new SpecReader(app.stateDirectory().store()).readStored("", SpecWriter.yaml(spec))
                 instanceof SpecResult.Invalid) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.SPEC_NOT_APPLICABLE,
+            throw ErrorCode.SPEC_INVALID.error(
                     "%s gives the address, ports or data directory of a current host to a different host"
                             .formatted(file.get()),
-                    "Nothing was changed.",
                     "in %s, copy that host unchanged from %s, or give it another address"
                             .formatted(file.get(), cluster.state().specFile()));
         }

@@ -27,11 +27,13 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,6 +43,19 @@ import java.util.stream.Stream;
 /// A log can end in entries that are not marked as committed. They may have been acknowledged, so
 /// they are kept, unless a log with a later term or the backups show that they were replaced.
 final class Survivors implements Closeable {
+    /// The errors of this machine's scratch space and etcd binaries.
+    private static final Set<ErrorCode> LOCAL_PROBLEMS =
+            EnumSet.of(
+                    ErrorCode.SCRATCH_SPACE,
+                    ErrorCode.ETCD_NOT_FOUND,
+                    ErrorCode.ETCD_DENIED,
+                    ErrorCode.ETCD_TIMEOUT,
+                    ErrorCode.BINARY_UNUSABLE,
+                    ErrorCode.CHECKSUM_MISMATCH,
+                    ErrorCode.CONFIG_INVALID,
+                    ErrorCode.BUSY,
+                    ErrorCode.UNSAFE,
+                    ErrorCode.UNSUPPORTED_VERSION);
 
     /// The name of the source that combines the data of all members.
     private static final String COMBINED = "members";
@@ -103,8 +118,7 @@ final class Survivors implements Closeable {
                 reader,
                 failed -> {
                     if (automatic
-                            && (failed.code() == ErrorCode.SCRATCH_SPACE
-                                    || failed.code().name().startsWith("ETCD_")
+                            && (LOCAL_PROBLEMS.contains(failed.code())
                                     || failed.problem().contains("No space left on device"))) {
                         throw failed;
                     }

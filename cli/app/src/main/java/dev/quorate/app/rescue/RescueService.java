@@ -81,12 +81,9 @@ public final class RescueService implements Closeable {
         directories.add(directory);
         for (var other : others) {
             if (directory.foreignTo(other)) {
-                throw new OperatorException(
-                        Failure.BAD_INPUT,
-                        ErrorCode.DIFFERENT_CLUSTERS,
+                throw ErrorCode.USAGE.error(
                         "%s and %s belong to different clusters, or are from before and after a restore"
                                 .formatted(other.path(), directory.path()),
-                        UNCHANGED,
                         "%s --dry-run\n%s --dry-run".formatted(command(other), command(directory)));
             }
         }
@@ -128,13 +125,10 @@ public final class RescueService implements Closeable {
             var result = run(options, written, progress);
             if (result.empty()) {
                 long doubtful = result.doubtful().names().keyCount();
-                throw new OperatorException(
-                        Failure.MISMATCH,
-                        ErrorCode.NOTHING_RESCUED,
+                throw ErrorCode.NOTHING_RESCUED.error(
                         doubtful > 0
                                 ? "found only " + Text.count(doubtful, "doubtful key")
                                 : "found no key that can be rescued",
-                        UNCHANGED,
                         doubtful > 0
                                 ? "run the same command with --include-doubtful"
                                 : "add the data directories of other members to the command, or"
@@ -166,9 +160,7 @@ public final class RescueService implements Closeable {
                         .map(Damage::description)
                         .collect(Collectors.joining(" "));
         if (!result.verdict().consistent() || result.empty()) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.SNAPSHOT_CORRUPT,
+            throw ErrorCode.SNAPSHOT_CORRUPT.error(
                     "the data in %s cannot be read exactly (verdict: %s)"
                             .formatted(directory.path(), result.verdict().label()),
                     (damage + " " + UNCHANGED).strip(),
@@ -206,15 +198,14 @@ public final class RescueService implements Closeable {
         for (var directory : directories) {
             if (parent.toRealPath().startsWith(directory.path().toRealPath())) {
                 throw badFile(
-                        ErrorCode.DATA_IN_USE,
+                        ErrorCode.USAGE,
                         "cannot write %s: it is inside the data directory".formatted(file));
             }
         }
     }
 
     private static OperatorException badFile(ErrorCode code, String problem) {
-        return new OperatorException(
-                Failure.BAD_INPUT, code, problem, UNCHANGED, "pass another path to --to-file");
+        return code.error(problem, "pass another path to --to-file").as(Failure.BAD_INPUT);
     }
 
     private String minor(Optional<EtcdVersion> wanted, ProgressListener progress)
@@ -233,11 +224,8 @@ public final class RescueService implements Closeable {
         if (wanted.isPresent()
                 && data.isPresent()
                 && !wanted.get().canStartOnDataFrom(data.get())) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.VERSION_SKEW,
+            throw ErrorCode.USAGE.error(
                     "etcd %s cannot read data of etcd %s".formatted(wanted.get(), minor.get()),
-                    UNCHANGED,
                     "run the same command without --etcd-version");
         }
         return minor.orElse(wanted.orElse(EtcdVersion.DEFAULT).line());

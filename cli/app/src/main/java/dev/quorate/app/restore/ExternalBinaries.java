@@ -1,7 +1,6 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.EtcdReleaseService;
@@ -69,12 +68,9 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
             throws IOException, InterruptedException {
         try (var cluster = app.open(name)) {
             if (!cluster.isExternal()) {
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.CLUSTER_MANAGED,
+                throw ErrorCode.NOT_APPLICABLE.error(
                         "cluster \"%s\" runs binaries that Quorate has installed"
                                 .formatted(cluster.name()),
-                        "Nothing was changed.",
                         "quorate etcd install " + cluster.spec().version());
             }
             return EtcdReleaseService.installed(new ExternalBinaries(app, cluster).copy(progress));
@@ -117,9 +113,7 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
                 }
             }
         }
-        throw new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.ETCD_COPY_REFUSED,
+        throw ErrorCode.ETCD_NOT_FOUND.error(
                 "cannot copy the etcd binaries of cluster \"%s\": %s"
                         .formatted(
                                 cluster.name(),

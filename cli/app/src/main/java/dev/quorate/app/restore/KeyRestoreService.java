@@ -83,16 +83,13 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
             var conflicts = diff.different();
             if (journal.policy() == OnConflict.FAIL && !conflicts.isEmpty()) {
                 var examples = conflicts.examples();
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.KEYS_CONFLICT,
+                throw ErrorCode.KEYS_CONFLICT.error(
                         "%s a different value in cluster %s: %s%s"
                                 .formatted(
                                         Text.count(conflicts.size(), "key has", "keys have"),
                                         cluster,
                                         String.join(", ", examples),
                                         conflicts.size() > examples.size() ? ", ..." : ""),
-                        "Nothing was changed.",
                         "add --on-conflict skip to leave the current values, or --on-conflict"
                                 + " overwrite to replace them");
             }
@@ -130,11 +127,8 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
     public Export export(Selection selection, Path path) throws IOException, InterruptedException {
         var file = path.toAbsolutePath().normalize();
         if (Files.exists(file)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.FILE_EXISTS,
+            throw ErrorCode.FILE_EXISTS.error(
                     file + " already exists",
-                    "Nothing was changed.",
                     "choose another file name, or move the existing file");
         }
         var partial = file.resolveSibling("." + file.getFileName() + ".partial");
@@ -238,12 +232,9 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
                                 // The kube commands do not know this key, so only the whole cluster
                                 // is safe.
                                 .orElse("restore plan -c " + scope.name());
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.KUBE_RAW_KEYS,
+                throw ErrorCode.NOT_APPLICABLE.error(
                         "cannot write %s: it is a Kubernetes object, and writing its key bypasses the API server"
                                 .formatted(KeyText.of(key.key())),
-                        "Nothing was changed.",
                         "quorate %s --to-revision %s@%d%s\nto write the keys anyway, check that the API server can read and decrypt them, then run:\nrun the same command with --override kubernetes-keys --reason REASON"
                                 .formatted(
                                         command,
@@ -277,9 +268,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
                         ? AccessDenied.ofExternal(name, text, unchanged)
                         : AccessDenied.of(name, text, unchanged);
             }
-            throw new OperatorException(
-                    Failure.CLUSTER_UNREACHABLE,
-                    ErrorCode.ETCD_TIMEOUT,
+            throw ErrorCode.ETCD_TIMEOUT.error(
                     "cluster %s did not respond: %s".formatted(name, failed.getMessage()),
                     unchanged,
                     journal.resumeCommand(name) + "  # skips keys that are already restored",

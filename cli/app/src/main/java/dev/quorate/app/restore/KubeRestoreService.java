@@ -1,7 +1,6 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -96,7 +95,6 @@ public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecode
                 var contents = selection.read(keys.keys(), decoder);
                 if (contents.entries().isEmpty()) {
                     throw notFound(
-                            Failure.NOT_FOUND,
                             ErrorCode.NO_SUCH_OBJECT,
                             "%s does not exist at revision %d"
                                     .formatted(selection.text(), keys.point().revision()));
@@ -199,7 +197,6 @@ public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecode
             return new RestoreTarget.BeforeDelete(
                     key.orElseThrow(() ->
                             notFound(
-                                    Failure.TARGET_UNREACHABLE,
                                     ErrorCode.NO_SUCH_DELETE,
                                     "no deletion of %s found in the backups; %s"
                                             .formatted(
@@ -213,12 +210,9 @@ public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecode
         }
     }
 
-    private OperatorException notFound(Failure failure, ErrorCode code, String problem) {
-        return new OperatorException(
-                failure,
-                code,
+    private OperatorException notFound(ErrorCode code, String problem) {
+        return code.error(
                 problem,
-                "Nothing was changed.",
                 "quorate kube deleted -c %s%s  # lists deletions and the commands that undo them"
                         .formatted(
                                 scope.name(),

@@ -1,7 +1,6 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
@@ -96,11 +95,6 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
     }
 
     private static OperatorException refusal(String problem, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.CLUSTER_EXTERNAL,
-                problem,
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.NOT_APPLICABLE.error(problem, remedy);
     }
 }

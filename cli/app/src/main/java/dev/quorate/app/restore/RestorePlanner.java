@@ -1,8 +1,6 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.format.LineageId;
@@ -80,16 +78,13 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
         }
         var spec = unfinished.spec();
         if (!sameRequest) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.OTHER_RESTORE_PENDING,
+            throw ErrorCode.UNFINISHED.error(
                     "cluster %s has an unfinished restore from %s (%s target: %s)"
                             .formatted(
                                     spec.name(),
                                     checkpoint.origin(),
                                     checkpoint.kind(),
                                     checkpoint.requested()),
-                    "Nothing was changed.",
                     "rerun the unfinished command, or discard the cluster:\n"
                             + "quorate cluster destroy "
                             + spec.name());

@@ -1,8 +1,6 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.OperationLock;
@@ -158,11 +156,8 @@ public record RestoreService(AppContext app, BackupScope scope) {
             throws IOException, InterruptedException {
         var plan = planSnapshot(request, sources);
         if (Files.exists(file)) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.FILE_EXISTS,
+            throw ErrorCode.ALREADY_EXISTS.error(
                     file + " already exists",
-                    "Nothing was changed.",
                     "choose another file name, or move the existing file");
         }
         return plan;
@@ -298,11 +293,8 @@ public record RestoreService(AppContext app, BackupScope scope) {
             throws IOException, InterruptedException {
         var parent = Objects.requireNonNull(file.getParent());
         if (!Files.isDirectory(parent)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.NO_DIRECTORY,
+            throw ErrorCode.USAGE.error(
                     "directory %s does not exist".formatted(parent),
-                    "Nothing was changed.",
                     "mkdir -p " + ShellText.quoted(parent.toString()));
         }
         var plan = planned.preview().plan();

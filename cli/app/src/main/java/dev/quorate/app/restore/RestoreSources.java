@@ -209,13 +209,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
                     : resolution;
         } catch (OperatorException failed) {
             throw failed.code() == ErrorCode.NO_BACKUP || failed.code() == ErrorCode.NO_SUCH_BACKUP
-                    ? new OperatorException(
-                            failed.failure(),
-                            failed.code(),
-                            failed.problem() + otherStore(),
-                            failed.unchanged(),
-                            failed.remedy(),
-                            failed)
+                    ? failed.withProblem(failed.problem() + otherStore())
                     : failed;
         }
     }

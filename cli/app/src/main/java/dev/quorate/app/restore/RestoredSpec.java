@@ -1,7 +1,6 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
@@ -46,12 +45,9 @@ record RestoredSpec(
             throws IOException, InterruptedException {
         var spec = new SpecLoader(app, progress).readForRestore(file, source);
         if (!spec.name().equals(cluster.name())) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.USAGE,
+            throw ErrorCode.USAGE.error(
                     "%s describes cluster '%s', not '%s'"
                             .formatted(file, spec.name(), cluster.name()),
-                    "Nothing was changed.",
                     "use --as %s, or change metadata.name in the file".formatted(spec.name()));
         }
         VersionCompatibility.check(RestorePlanner.backupVersion(plan.point()), spec.version());
@@ -110,12 +106,9 @@ record RestoredSpec(
                 && (path.equals(state.store()) || state.isAssignedStore(path))) {
             return spec.withStore(new StoreAddress.Directory(state.storeFor(spec.name())));
         }
-        throw new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.STORE_OF_ANOTHER_CLUSTER,
+        throw ErrorCode.STORE_OF_ANOTHER_CLUSTER.error(
                 "the new cluster could not take backups: %s/%s has the backups of another cluster, or its signing key is not in the state directory"
                         .formatted(address, spec.name()),
-                "Nothing was changed.",
                 "choose another name with --as, or set another backup.store in the spec for -f\n"
                     + "to keep the name after losing the state directory, first recover it from the"
                     + " escrow (docs/guide/encryption.md)");

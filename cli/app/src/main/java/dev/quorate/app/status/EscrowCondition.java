@@ -43,7 +43,7 @@ final class EscrowCondition {
         var quarantine = directory.resolveSibling("").resolveSibling(spec.name() + ".outdated");
         return Optional.of(
                 new Refuse(
-                        ErrorCode.CLIENT_CERT_REJECTED,
+                        ErrorCode.TLS_FAILED,
                         "TLS connections fail: the members may use other CAs than the state has",
                         "check whether the state is a copy from before a CA rotation; if it is, stop the daemon and run:\nmv%s\n%s"
                                 .formatted(

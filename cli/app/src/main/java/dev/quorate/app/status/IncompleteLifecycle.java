@@ -1,8 +1,6 @@
 package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
@@ -40,13 +38,7 @@ public final class IncompleteLifecycle {
     /// but the members that respond may still have the old data.
     public static void requireNotRestoring(ClusterRecord record) {
         if (record.state() == State.RESTORING) {
-            var refuse = ClusterContext.unfinishedRestore(record);
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    refuse.code(),
-                    refuse.problem(),
-                    "Nothing was changed.",
-                    refuse.remedy());
+            throw ClusterContext.unfinishedRestore(record).error();
         }
     }
 
@@ -59,7 +51,7 @@ public final class IncompleteLifecycle {
         return cluster.record().state() == State.BOOTSTRAPPING
                 ? Optional.of(
                         new Refuse(
-                                ErrorCode.NOT_BOOTSTRAPPED,
+                                ErrorCode.UNFINISHED,
                                 "the %s of cluster \"%s\" has not finished"
                                         .formatted(
                                                 cluster.record().origin().isEmpty()
@@ -76,7 +68,7 @@ public final class IncompleteLifecycle {
         return cluster.record().state() == State.DESTROYING
                 ? Optional.of(
                         new Refuse(
-                                ErrorCode.NOT_DESTROYED,
+                                ErrorCode.UNFINISHED,
                                 "the destruction of cluster \"%s\" has not finished"
                                         .formatted(cluster.name()),
                                 "quorate cluster destroy %1$s  # finish it\nquorate cluster apply -c %1$s  # or keep the cluster"

@@ -212,12 +212,9 @@ public record DaemonInstaller(AppContext app) {
     }
 
     private static OperatorException refusal(Failure failure, String cause, String remedy) {
-        return new OperatorException(
-                failure,
-                ErrorCode.SERVICE_NOT_INSTALLED,
-                "cannot install the daemon: " + cause,
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.SERVICE_NOT_INSTALLED
+                .error("cannot install the daemon: " + cause, remedy)
+                .as(failure);
     }
 
     /// Installs and restarts the daemon, then waits until it has reached each cluster and its
@@ -294,9 +291,7 @@ public record DaemonInstaller(AppContext app) {
     }
 
     private static OperatorException failure(String problem) {
-        return new OperatorException(
-                Failure.FAILED,
-                ErrorCode.SERVICE_NOT_READY,
+        return ErrorCode.SERVICE_NOT_READY.error(
                 problem,
                 "The unit stays installed and keeps retrying. Backups may not be taken until this"
                         + " is fixed.",

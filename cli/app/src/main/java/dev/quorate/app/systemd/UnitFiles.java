@@ -1,8 +1,6 @@
 package dev.quorate.app.systemd;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 
 import java.nio.file.Path;
@@ -136,11 +134,8 @@ final class UnitFiles {
 
     private static void requireOneLine(String value, String name) {
         if (value.chars().anyMatch(Character::isISOControl)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.SERVICE_NOT_INSTALLED,
+            throw ErrorCode.USAGE.error(
                     "cannot install the daemon: %s contains a control character".formatted(name),
-                    "Nothing was changed.",
                     "correct the value, then run the same command again");
         }
     }

@@ -3,7 +3,6 @@ package dev.quorate.app.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.restore.DrillServiceTest;
 import dev.quorate.backup.capture.SnapshotBackup.Result;
@@ -22,9 +21,7 @@ class JobsTest {
     @Test
     void reportsCorruptMemberEvenIfAnotherProvidedTheSnapshot() {
         var corrupt =
-                new OperatorException(
-                        Failure.MISMATCH,
-                        ErrorCode.SNAPSHOT_CORRUPT,
+                ErrorCode.SNAPSHOT_CORRUPT.error(
                         "the snapshot from member dev-2 is corrupt",
                         "It was not stored.",
                         "quorate member replace dev-2 -c dev");

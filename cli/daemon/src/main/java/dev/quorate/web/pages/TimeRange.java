@@ -1,7 +1,6 @@
 package dev.quorate.web.pages;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.web.Request;
@@ -80,12 +79,8 @@ record TimeRange(Instant from, Instant to, boolean preset) {
     }
 
     private static OperatorException invalid(String name, String value, String expected) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.USAGE,
-                "invalid parameter %s=%s: expected %s".formatted(name, value, expected),
-                "Nothing was changed.",
-                "");
+        return ErrorCode.USAGE.error(
+                "invalid parameter %s=%s: expected %s".formatted(name, value, expected), "");
     }
 
     static TimeRange fixed(Instant from, Duration length) {

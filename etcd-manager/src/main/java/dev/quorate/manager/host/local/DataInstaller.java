@@ -3,8 +3,6 @@ package dev.quorate.manager.host.local;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.HostFacts;
 
@@ -28,9 +26,7 @@ final class DataInstaller {
                 return; // An earlier call already moved it.
             }
             if (occupied) {
-                throw new OperatorException(
-                        Failure.REFUSED,
-                        ErrorCode.DATA_PRESENT,
+                throw ErrorCode.DATA_PRESENT.error(
                         "cannot install restored data: %s already exists".formatted(paths.member()),
                         "Nothing was moved.",
                         "quorate member list -c NAME  # find the owner of the data; replacing the"

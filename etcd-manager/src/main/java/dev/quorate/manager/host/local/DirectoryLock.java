@@ -1,7 +1,6 @@
 package dev.quorate.manager.host.local;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 
@@ -44,9 +43,7 @@ final class DirectoryLock implements AutoCloseable {
             return lock;
         }
         lock.close();
-        throw new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.DATA_IN_USE,
+        throw ErrorCode.DATA_IN_USE.error(
                 "cannot %s: %s is in use by another process".formatted(action, paths.dataDir()),
                 "Nothing was moved.",
                 "%s\nfuser -v '%s'  # shows the process that holds the lock"

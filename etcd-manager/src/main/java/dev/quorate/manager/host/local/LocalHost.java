@@ -2,7 +2,6 @@ package dev.quorate.manager.host.local;
 
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.host.Device;
@@ -205,9 +204,7 @@ public final class LocalHost implements Hosts {
                 || signalAndAwait(member.get(), paths, true, KILL_TIMEOUT)) {
             return;
         }
-        throw new OperatorException(
-                Failure.HOST_ACCESS,
-                ErrorCode.PROCESS_STUCK,
+        throw ErrorCode.HOST_COMMAND_FAILED.error(
                 "cannot stop etcd (PID %d) on %s: it did not exit within %s after SIGKILL"
                         .formatted(
                                 member.get().pid(), paths.dataDir(), Text.duration(KILL_TIMEOUT)),
@@ -284,12 +281,9 @@ public final class LocalHost implements Hosts {
     /// member or exit.
     private void awaitGuard(MemberPaths paths) throws IOException, InterruptedException {
         if (!Await.until(GUARD_TIMEOUT, () -> processes.guard(paths).isEmpty())) {
-            throw new OperatorException(
-                    Failure.TIMED_OUT,
-                    ErrorCode.START_STUCK,
+            throw ErrorCode.TIMED_OUT.error(
                     "the start guard for %s has not finished after %s; the disk may be hanging"
                             .formatted(paths.dataDir(), Text.duration(GUARD_TIMEOUT)),
-                    "Nothing was changed.",
                     "fuser -v '%s'  # shows the blocked process".formatted(paths.lock()));
         }
     }

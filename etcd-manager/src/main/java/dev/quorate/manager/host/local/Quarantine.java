@@ -3,7 +3,6 @@ package dev.quorate.manager.host.local;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.QuarantineName;
@@ -125,9 +124,7 @@ final class Quarantine {
     void purge(MemberPaths paths, String name) throws IOException {
         var directory = paths.dataDir().resolve(name);
         if (QuarantineName.parse(name).isEmpty() || !Files.isDirectory(directory, NOFOLLOW_LINKS)) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.QUARANTINE_NOT_FOUND,
+            throw ErrorCode.NOT_FOUND.error(
                     "%s contains no quarantined data named '%s'".formatted(paths.dataDir(), name),
                     "Nothing was deleted.",
                     "quorate member quarantine list -c NAME");
@@ -200,9 +197,7 @@ final class Quarantine {
 
     private static OperatorException inUse(
             Path directory, ProcessTable.Entry user, String action, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.DATA_IN_USE,
+        return ErrorCode.DATA_IN_USE.error(
                 "cannot %s: etcd (PID %d) is running on %s"
                         .formatted(action, user.pid(), directory),
                 "Nothing was moved or deleted.",
@@ -212,9 +207,7 @@ final class Quarantine {
     /// The remedy suggests moving the record away, which releases the host so that other operations
     /// are not blocked.
     private static OperatorException moveFailed(MemberPaths paths, Exception cause) {
-        return new OperatorException(
-                Failure.HOST_ACCESS,
-                ErrorCode.HOST_NOT_WRITABLE,
+        return ErrorCode.HOST_NOT_WRITABLE.error(
                 "cannot quarantine the data in %s: %s".formatted(paths.dataDir(), describe(cause)),
                 "Nothing was deleted.",
                 "give this user write access to the directory\nif a disk error made it read-only, unmount it, repair it and mount it again\nmv '%1$s' '%1$s.lost'  # only if the disk is lost\nthen run the same command again"

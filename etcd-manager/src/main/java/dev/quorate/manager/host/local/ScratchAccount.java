@@ -3,7 +3,6 @@ package dev.quorate.manager.host.local;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
@@ -59,9 +58,7 @@ public record ScratchAccount(int id) {
         }
         var obstacle = account.obstacle(directory);
         if (copied && obstacle.isPresent()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.ETCD_COPY_REFUSED,
+            throw ErrorCode.UNSAFE.error(
                     "cannot run the copied etcd binaries as an unprivileged user: "
                             + obstacle.get(),
                     "Nothing was started.",

@@ -2,7 +2,6 @@ package dev.quorate.manager.host.local;
 
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
@@ -176,9 +175,7 @@ final class StartGuard {
 
     private static OperatorException stuck(MemberPaths paths, LaunchSpec launch, long pid) {
         var member = launch.identity().member();
-        return new OperatorException(
-                Failure.TIMED_OUT,
-                ErrorCode.START_STUCK,
+        return ErrorCode.TIMED_OUT.error(
                 "the start guard for %s (PID %d) has not finished after %s; the disk of %s may be hanging"
                         .formatted(member, pid, Text.duration(TIMEOUT), paths.dataDir()),
                 "The start guard is still running and may yet start the member.",

@@ -3,7 +3,6 @@ package dev.quorate.manager.host.ssh;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.host.GuardScript;
@@ -176,7 +175,7 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
             if (result.exitCode() != 0) {
                 var reason = result.err().strip().lines().reduce((_, last) -> last);
                 throw failed(
-                        ErrorCode.NODE_COMMAND_FAILED,
+                        ErrorCode.HOST_COMMAND_FAILED,
                         action,
                         reason.orElse("exit code " + result.exitCode()));
             }
@@ -189,11 +188,8 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     }
 
     private OperatorException failed(ErrorCode code, String action, String reason) {
-        return new OperatorException(
-                Failure.HOST_ACCESS,
-                code,
+        return code.error(
                 "cannot %s on node %s: %s".formatted(action, host.name(), Text.printable(reason)),
-                "Nothing was changed.",
                 "quorate host check -c " + cluster);
     }
 }

@@ -1,8 +1,6 @@
 package dev.quorate.manager.host.ssh;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.spec.SshTarget;
 
@@ -96,10 +94,7 @@ record SshFailures(
         var shared = log.contains("Trying existing master") && !log.contains("ontrol socket ");
         var waiting = shared || log.contains("Connecting to ");
         return !waiting || NOT_SILENT.matcher(log).find()
-                ? unfinished(
-                        Failure.HOST_ACCESS,
-                        ErrorCode.SSH_LOGIN_TIMEOUT,
-                        "the login did not finish in time")
+                ? unfinished(ErrorCode.SSH_LOGIN_TIMEOUT, "the login did not finish in time")
                 : silent(NO_ANSWER);
     }
 
@@ -111,14 +106,11 @@ record SshFailures(
 
     SshException timedOut() {
         return unfinished(
-                Failure.TIMED_OUT,
-                ErrorCode.SSH_TIMEOUT,
-                "the command did not finish in time; a disk may be hanging");
+                ErrorCode.SSH_TIMEOUT, "the command did not finish in time; a disk may be hanging");
     }
 
     SshException lost() {
         return unfinished(
-                Failure.HOST_ACCESS,
                 ErrorCode.SSH_FAILED,
                 local ? "the command was aborted" : "the connection was lost");
     }
@@ -181,20 +173,16 @@ record SshFailures(
         }
     }
 
-    private SshException unfinished(Failure failure, ErrorCode code, String reason) {
+    private SshException unfinished(ErrorCode code, String reason) {
         return new SshException(
-                new OperatorException(
-                        failure,
-                        code,
+                code.error(
                         problem(reason),
                         UNKNOWN,
                         login() + " true\nthen run the same command again"));
     }
 
     SshException failure(ErrorCode code, String reason, String remedy) {
-        return new SshException(
-                new OperatorException(
-                        Failure.HOST_ACCESS, code, problem(reason), UNCHANGED, remedy));
+        return new SshException(code.error(problem(reason), UNCHANGED, remedy));
     }
 
     private String problem(String reason) {

@@ -1,7 +1,6 @@
 package dev.quorate.manager.host.ssh;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.certs.KeyPairDirectory;
@@ -384,7 +383,7 @@ public final class SshHost implements Hosts {
             throw refused(
                     host,
                     action,
-                    ErrorCode.QUARANTINE_NOT_FOUND,
+                    ErrorCode.NOT_FOUND,
                     "%s contains no quarantined data named '%s'".formatted(host.dataDir(), name));
         }
         change(host, action, "purge", name);
@@ -449,9 +448,7 @@ public final class SshHost implements Hosts {
                 return result;
             }
             if (Long.parseLong(result.out().substring(stale.length()).strip()) > inherited.get()) {
-                throw new OperatorException(
-                        Failure.BUSY,
-                        ErrorCode.LOCK_LOST,
+                throw ErrorCode.LOCK_LOST.error(
                         "host %s rejected a change because another manager has taken over cluster \"%s\""
                                 .formatted(host.name(), owner.cluster()),
                         "The change was not made.",
@@ -507,16 +504,8 @@ public final class SshHost implements Hosts {
     }
 
     private OperatorException refused(HostSpec host, String action, ErrorCode code, String reason) {
-        var failure =
-                switch (code) {
-                    case DATA_IN_USE, DATA_PRESENT, HOST_OCCUPIED -> Failure.REFUSED;
-                    case QUARANTINE_NOT_FOUND -> Failure.NOT_FOUND;
-                    case UPLOAD_MISMATCH -> Failure.MISMATCH;
-                    case START_STUCK, HOST_UNRESPONSIVE -> Failure.TIMED_OUT;
-                    default -> Failure.HOST_ACCESS;
-                };
         var remedy =
-                switch (failure) {
+                switch (code.failure()) {
                     case REFUSED ->
                             "quorate member list -c %s  # shows what is on each host"
                                     .formatted(owner.cluster());
@@ -525,9 +514,7 @@ public final class SshHost implements Hosts {
                             "%1$sjournalctl -n 50\n%1$sdf -h\nthen run the same command again"
                                     .formatted(sudo(host));
                 };
-        return new OperatorException(
-                failure,
-                code,
+        return code.error(
                 "cannot %s on host %s: %s".formatted(action, host.name(), reason),
                 "No data was deleted.",
                 remedy);

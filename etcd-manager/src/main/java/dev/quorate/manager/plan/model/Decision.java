@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan.model;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.manager.observe.Quorum;
 
 import java.time.Instant;
@@ -36,6 +38,10 @@ public sealed interface Decision {
             implements Decision {
         public Refuse(ErrorCode code, String problem, String remedy) {
             this(code, problem, remedy, false);
+        }
+
+        public OperatorException error() {
+            return code.error(problem, remedy).as(timedOut ? Failure.TIMED_OUT : Failure.REFUSED);
         }
 
         public Refuse afterTimeout() {

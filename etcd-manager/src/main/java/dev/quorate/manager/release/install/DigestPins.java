@@ -1,7 +1,6 @@
 package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.FileLock;
 import dev.quorate.io.Sha256;
@@ -103,8 +102,7 @@ final class DigestPins {
 
     private FileLock lock() throws IOException, InterruptedException {
         ReleaseCache.prepare(cache);
-        return FileLock.acquire(
-                cache.resolve(".pins.lock"), LOCK_LIMIT, ErrorCode.ETCD_CACHE_BUSY, () -> {});
+        return FileLock.acquire(cache.resolve(".pins.lock"), LOCK_LIMIT, () -> {});
     }
 
     private List<Pin> all() {
@@ -119,9 +117,7 @@ final class DigestPins {
     }
 
     private OperatorException damaged(@Nullable String what, @Nullable Exception cause) {
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.ETCD_PINS_DAMAGED,
+        return ErrorCode.CHECKSUM_MISMATCH.error(
                 "cannot read the pinned digests in %s: %s".formatted(file, what),
                 "Nothing was started or changed.",
                 "if you trust the installed binaries, delete that file; they are pinned again on"

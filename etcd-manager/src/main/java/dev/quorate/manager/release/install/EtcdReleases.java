@@ -1,7 +1,6 @@
 package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -269,9 +268,7 @@ public final class EtcdReleases {
     private static void refuseKnownBad(EtcdVersion version) {
         version.dataLossBug()
                 .ifPresent(reason -> {
-                    throw new OperatorException(
-                            Failure.REFUSED,
-                            ErrorCode.ETCD_VERSION_DEFECTIVE,
+                    throw ErrorCode.UNSUPPORTED_VERSION.error(
                             "cannot install etcd %s: %s".formatted(version, reason),
                             "Nothing was installed or changed.",
                             "quorate etcd install %s  # or another newer version"
@@ -281,9 +278,7 @@ public final class EtcdReleases {
 
     private OperatorException notFound(EtcdVersion version, List<String> reasons) {
 
-        return new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.ETCD_NOT_FOUND,
+        return ErrorCode.ETCD_NOT_FOUND.error(
                 "cannot find or install etcd %s for %s:%n  %s"
                         .formatted(version, platform, String.join("%n  ".formatted(), reasons)),
                 "Nothing was installed or changed.",
@@ -294,9 +289,7 @@ public final class EtcdReleases {
     }
 
     private OperatorException invalidImport(EtcdVersion version, Path from, List<String> reasons) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.ETCD_IMPORT_INVALID,
+        return ErrorCode.USAGE.error(
                 "cannot import %s as etcd %s for %s: %s"
                         .formatted(from, version, platform, String.join("; ", reasons)),
                 "Nothing was installed or changed.",
@@ -314,9 +307,7 @@ public final class EtcdReleases {
         try {
             return text == null ? null : Sha256.parse(text);
         } catch (IllegalArgumentException e) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.ETCD_DIGEST_INVALID,
+            throw ErrorCode.USAGE.error(
                     "--sha256: " + e.getMessage(),
                     "Nothing was installed or changed.",
                     "copy the digest from the release's SHA256SUMS file",

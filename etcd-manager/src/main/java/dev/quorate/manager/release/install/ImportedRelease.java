@@ -1,8 +1,6 @@
 package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -46,9 +44,7 @@ final class ImportedRelease implements BinarySource {
             return copy(version, workspace.release(), progress);
         }
         if (!Files.isRegularFile(from)) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.ETCD_IMPORT_MISSING,
+            throw ErrorCode.FILE_NOT_FOUND.error(
                     "%s is not a file or directory".formatted(from),
                     "Nothing was installed or changed.",
                     "set --from to the release archive (.tar.gz) or to the directory that contains"
@@ -92,9 +88,7 @@ final class ImportedRelease implements BinarySource {
     private Sha256 check(Path copy, Path original) throws IOException {
         var found = Sha256.of(copy);
         if (expected != null && !found.equals(expected)) {
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.ETCD_IMPORT_CHANGED,
+            throw ErrorCode.CHECKSUM_MISMATCH.error(
                     "checksum mismatch: %s has SHA-256 %s, but --sha256 is %s"
                             .formatted(original, found, expected),
                     "The file was not unpacked or run. Nothing was installed or changed.",

@@ -3,7 +3,6 @@ package dev.quorate.manager.release.install;
 import com.google.common.io.Resources;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.Machine;
@@ -71,9 +70,7 @@ final class OfficialArchive implements BinarySource {
         var found = new Download(address, progress).to(archive, ARCHIVE_BYTES_MAX);
         if (!found.equals(expected)) {
             // Falling back to the next source would hide possible tampering.
-            throw new OperatorException(
-                    Failure.MISMATCH,
-                    ErrorCode.ETCD_ARCHIVE_CHANGED,
+            throw ErrorCode.CHECKSUM_MISMATCH.error(
                     "checksum mismatch: %s has SHA-256 %s, but %s lists %s"
                             .formatted(address, found, sums, expected),
                     "The archive was not unpacked. Nothing was installed or changed.",
@@ -141,9 +138,7 @@ final class OfficialArchive implements BinarySource {
     }
 
     private static OperatorException invalidMirror(String text, @Nullable Exception cause) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.ETCD_MIRROR_INVALID,
+        return ErrorCode.CONFIG_INVALID.error(
                 "%s is '%s', which is not an https, http or file URL".formatted(MIRROR, text),
                 "Nothing was installed or changed.",
                 "set it to the directory that contains the release directories (v3.6.16/), such as %s or file:///srv/etcd"

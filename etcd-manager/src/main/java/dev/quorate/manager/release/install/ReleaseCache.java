@@ -1,7 +1,6 @@
 package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.FileLock;
@@ -56,9 +55,7 @@ final class ReleaseCache {
         var chosen = machine.directories("QUORATE_CACHE");
         if (machine.variable("QUORATE_CACHE").isPresent()) {
             if (chosen.size() != 1) {
-                throw new OperatorException(
-                        Failure.BAD_INPUT,
-                        ErrorCode.ETCD_CACHE_INVALID,
+                throw ErrorCode.CONFIG_INVALID.error(
                         "QUORATE_CACHE is '%s', which is not a single absolute path"
                                 .formatted(machine.variable("QUORATE_CACHE").orElseThrow()),
                         "Nothing was installed or changed.",
@@ -72,9 +69,7 @@ final class ReleaseCache {
                 .map(caches -> caches.resolve("quorate"))
                 .or(() -> Optional.of(Path.of("/var/cache/quorate")).filter(p -> machine.root()))
                 .orElseThrow(() ->
-                        new OperatorException(
-                                Failure.BAD_INPUT,
-                                ErrorCode.ETCD_CACHE_UNKNOWN,
+                        ErrorCode.CONFIG_INVALID.error(
                                 "cannot determine the cache directory for etcd binaries: HOME is"
                                         + " not set",
                                 "Nothing was installed or changed.",
@@ -149,7 +144,6 @@ final class ReleaseCache {
         return FileLock.acquire(
                 directory.resolve("." + platform + ".lock"),
                 LOCK_LIMIT,
-                ErrorCode.ETCD_CACHE_BUSY,
                 () -> progress.phase("Waiting for another installation of etcd " + version));
     }
 
@@ -164,9 +158,7 @@ final class ReleaseCache {
             cause = e;
         }
         if (cause != null || !Files.isWritable(directory)) {
-            throw new OperatorException(
-                    Failure.HOST_ACCESS,
-                    ErrorCode.ETCD_CACHE_UNUSABLE,
+            throw ErrorCode.BINARY_UNUSABLE.error(
                     "cannot write to the cache directory %s%s"
                             .formatted(
                                     directory, cause == null ? "" : ": " + IoErrorText.of(cause)),

@@ -1,7 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.yaml.SpecProblem;
@@ -26,11 +25,9 @@ public sealed interface SpecResult {
         public OperatorException toException() {
             var lines = problems.stream().map(SpecProblem::toString);
             var rest = truncated ? "\n… and more" : "";
-            return new OperatorException(
-                            Failure.BAD_INPUT,
-                            ErrorCode.SPEC_INVALID,
+            return ErrorCode.SPEC_INVALID
+                    .error(
                             lines.collect(Collectors.joining("\n")) + rest,
-                            "Nothing was changed.",
                             "fix %s and run the command again".formatted(file))
                     .with("problems", problems);
         }

@@ -1,8 +1,6 @@
 package dev.quorate.manager.spec.local;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 
 import java.io.IOException;
@@ -84,12 +82,9 @@ public final class FreePorts implements PortChooser {
                 return port;
             }
         }
-        throw new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.FIRST_PORT_INVALID,
+        throw ErrorCode.CONFIG_INVALID.error(
                 "QUORATE_FIRST_PORT is '%s', but must be a port from %d to %d"
                         .formatted(first, UNPRIVILEGED_FIRST, last - 1),
-                "Nothing was changed.",
                 "export QUORATE_FIRST_PORT=24000  # or unset it");
     }
 
@@ -113,12 +108,9 @@ public final class FreePorts implements PortChooser {
         if (chosen.size() == pairs) {
             return chosen;
         }
-        throw new OperatorException(
-                Failure.FAILED,
-                ErrorCode.PORTS_EXHAUSTED,
+        throw ErrorCode.FAILED.error(
                 "not enough free ports on 127.0.0.1: need %s, found %d"
                         .formatted(Text.count(pairs, "pair"), chosen.size()),
-                "Nothing was changed.",
                 "quorate cluster list  # destroy an unused local cluster, or stop other programs"
                         + " that use ports");
     }

@@ -1,7 +1,6 @@
 package dev.quorate.manager.spec.local;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
@@ -71,8 +70,7 @@ public final class LocalClusterSpec {
             throws IOException {
         checkName(name);
         if (!MEMBERS.contains(members)) {
-            throw invalid(
-                    ErrorCode.MEMBERS_INVALID,
+            throw ErrorCode.USAGE.error(
                     "cannot create a cluster with %d members".formatted(members),
                     "use --local 1, 3, 5 or 7");
         }
@@ -142,10 +140,7 @@ public final class LocalClusterSpec {
         try {
             DnsLabel.parse(name);
         } catch (IllegalArgumentException e) {
-            throw invalid(
-                    ErrorCode.NAME_INVALID,
-                    "invalid cluster name: " + e.getMessage(),
-                    DnsLabel.REMEDY);
+            throw ErrorCode.USAGE.error("invalid cluster name: " + e.getMessage(), DnsLabel.REMEDY);
         }
     }
 
@@ -153,16 +148,10 @@ public final class LocalClusterSpec {
         try {
             return DataDirectory.parse(dataRoot.resolve(name).toString()).path();
         } catch (IllegalArgumentException e) {
-            throw invalid(
-                    ErrorCode.DATA_DIR_INVALID,
+            throw ErrorCode.USAGE.error(
                     "invalid data directory: " + e.getMessage(),
                     "set QUORATE_HOME to an absolute path without spaces or special characters,"
                             + " outside system directories");
         }
-    }
-
-    private static OperatorException invalid(ErrorCode code, String problem, String remedy) {
-        return new OperatorException(
-                Failure.BAD_INPUT, code, problem, "Nothing was changed.", remedy);
     }
 }

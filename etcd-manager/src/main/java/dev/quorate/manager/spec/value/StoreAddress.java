@@ -1,7 +1,6 @@
 package dev.quorate.manager.spec.value;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import java.net.URI;
@@ -51,12 +50,9 @@ public sealed interface StoreAddress {
     /// @throws OperatorException (bad input) for a time and a store without versions
     default StoreAddress asOf(Optional<Instant> time) {
         if (time.isPresent()) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.STORE_NOT_VERSIONED,
+            throw ErrorCode.USAGE.error(
                     "cannot read %s as of an earlier time: a directory has no versions"
                             .formatted(this),
-                    "Nothing was changed.",
                     "run the command without --store-time");
         }
         return this;
@@ -64,11 +60,8 @@ public sealed interface StoreAddress {
 
     /// Returns the error for an attempt to write to a store that has a [#time].
     default OperatorException readOnly() {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.USAGE,
+        return ErrorCode.USAGE.error(
                 "--store-time is read-only, but this command writes to %s".formatted(this),
-                "Nothing was changed.",
                 "run the command without --store-time");
     }
 

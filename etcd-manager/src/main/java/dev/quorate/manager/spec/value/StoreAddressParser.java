@@ -1,7 +1,6 @@
 package dev.quorate.manager.spec.value;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.spec.value.StoreAddress.Directory;
@@ -261,11 +260,6 @@ public final class StoreAddressParser {
     }
 
     private static OperatorException invalid(String problem, String remedy) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.STORE_ADDRESS_INVALID,
-                problem,
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.USAGE.error(problem, remedy);
     }
 }

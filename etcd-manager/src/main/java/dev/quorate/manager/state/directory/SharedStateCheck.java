@@ -63,12 +63,9 @@ public record SharedStateCheck(Path root, StateStore store) {
                         spec.external().stream().flatMap(external -> external.endpoints().stream()),
                         spec.accessibleHosts().stream().map(host -> URI.create(host.clientUrl())));
         if (members.anyMatch(this::servesState)) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.STATE_SHARING_UNSAFE,
+            throw ErrorCode.UNSAFE.error(
                     "cannot stop cluster \"%s\": it serves the state at %s"
                             .formatted(spec.name(), store.location("")),
-                    "Nothing was changed.",
                     "quorate state migrate --to file://%s  # after stopping every daemon\nquorate restore run -c %s --latest --to-file %s.db  # or restore it by hand"
                             .formatted(root, spec.name(), spec.name()));
         }
@@ -108,12 +105,9 @@ public record SharedStateCheck(Path root, StateStore store) {
     }
 
     private OperatorException unsafe(ClusterSpec spec, String reason, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.STATE_SHARING_UNSAFE,
+        return ErrorCode.UNSAFE.error(
                 "cannot store cluster \"%s\" in the shared state at %s: %s"
                         .formatted(spec.name(), store.location(""), reason),
-                "Nothing was changed.",
                 remedy);
     }
 }

@@ -1,8 +1,6 @@
 package dev.quorate.manager.state.directory;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager;
@@ -44,11 +42,8 @@ public record StateMigration(StateDirectory source, String from, StateDirectory 
         }
         var identity = identity(source).readEssential();
         if (identity.isEmpty()) {
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NO_CLUSTER,
+            throw ErrorCode.NO_CLUSTER.error(
                     "there is no state in " + from,
-                    "Nothing was changed.",
                     ManagerIdentity.select(to) + "  # to start with an empty state there");
         }
         var present = identity(target).readEssential();
@@ -59,11 +54,8 @@ public record StateMigration(StateDirectory source, String from, StateDirectory 
         identity.get().requireCurrent(source.stateStore());
         source.stateStore().requireWritable();
         if (same.isPresent() ? same.get().current() : !clusters(target).isEmpty()) {
-            throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.STATE_TARGET_IN_USE,
+            throw ErrorCode.ALREADY_EXISTS.error(
                     "cannot move the state to %s: it already has other state".formatted(to),
-                    "Nothing was changed.",
                     "choose another prefix or an empty directory");
         }
         for (var state : List.of(source, target)) {
@@ -157,9 +149,7 @@ public record StateMigration(StateDirectory source, String from, StateDirectory 
         // The source is read again, because a few writes, such as a pause, take no lock.
         for (var part : parts) {
             if (!part.read(source.stateStore()).equals(part.read(readBack))) {
-                throw new OperatorException(
-                        Failure.FAILED,
-                        ErrorCode.STATE_MOVE_INCOMPLETE,
+                throw ErrorCode.FAILED.error(
                         "the copy in %s differs from the state in %s; another command may have changed the state"
                                 .formatted(to, from),
                         "The state was not moved, and commands continue to use it.",

@@ -1,7 +1,6 @@
 package dev.quorate.manager.state.directory;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
@@ -354,11 +353,8 @@ public final class StoredClusterState implements ClusterState {
     /// Returns the error for a corrupt index file. Without the file, a rolled-back member could
     /// start and contradict its earlier acknowledgments. Only an operator can rule that out.
     private static OperatorException indexesDamaged(String file, RuntimeException cause) {
-        return new OperatorException(
-                Failure.FAILED,
-                ErrorCode.RECORD_DAMAGED,
+        return ErrorCode.RECORD_DAMAGED.error(
                 "cannot check for rolled-back member data: %s is corrupt".formatted(file),
-                "Nothing was changed.",
                 "restore the file from a copy\nrm %s  # only if no member's data was rolled back, for example to a disk snapshot"
                         .formatted(file),
                 cause);

@@ -1,8 +1,6 @@
 package dev.quorate.manager.state.directory;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
@@ -147,13 +145,10 @@ final class StoredJournal implements Journal.JournalStorage {
             try {
                 entries.add(JsonFormat.mapper().readValue(lines[i], JournalEntry.class));
             } catch (JacksonException damaged) {
-                throw new OperatorException(
-                        Failure.FAILED,
-                        ErrorCode.JOURNAL_DAMAGED,
+                throw ErrorCode.RECORD_DAMAGED.error(
                         "cannot parse %s, line %d: %s"
                                 .formatted(
                                         store.location(file), i + 1, damaged.getOriginalMessage()),
-                        "Nothing was changed.",
                         "inspect the file, then move it out of the journal directory; Quorate"
                                 + " observes the cluster's current state",
                         damaged);

@@ -1,7 +1,6 @@
 package dev.quorate.manager.state.etcd;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
@@ -102,12 +101,7 @@ public record EtcdStateSettings(
 
     /// Returns the error for a wrong setting.
     public static OperatorException invalid(String problem, String remedy) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.STATE_SETTING_INVALID,
-                problem,
-                "Nothing was changed.",
-                remedy);
+        return ErrorCode.CONFIG_INVALID.error(problem, remedy);
     }
 
     /// Returns the error for a failed call.
@@ -129,9 +123,7 @@ public record EtcdStateSettings(
                     "; etcd closes the connection if it rejects %s, or if it has no TLS and the URL needs etcd+http://"
                             .formatted(CERT);
         }
-        return new OperatorException(
-                Failure.HOST_ACCESS,
-                ErrorCode.STATE_UNAVAILABLE,
+        return ErrorCode.STATE_UNAVAILABLE.error(
                 problem,
                 opened
                         ? "Completed steps are kept. The remaining steps were not started."

@@ -2,7 +2,6 @@ package dev.quorate.manager.state.etcd;
 
 import dev.quorate.Await;
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
@@ -159,9 +158,7 @@ final class LeaseLocks {
             throw StateSession.interrupted(interrupted);
         }
         if (taken.isEmpty()) {
-            throw new OperatorException(
-                    Failure.BUSY,
-                    ErrorCode.STATE_DIR_BUSY,
+            throw ErrorCode.BUSY.error(
                     "cannot lock %s: %s has held the lock for more than %s"
                             .formatted(
                                     name,
@@ -170,7 +167,6 @@ final class LeaseLocks {
                                             .map(Holder::process)
                                             .orElse("another process"),
                                     Text.duration(MUTEX_TIMEOUT)),
-                    "Nothing was changed.",
                     "run the same command again");
         }
         held.addAll(taken);

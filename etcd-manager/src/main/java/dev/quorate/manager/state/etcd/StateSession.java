@@ -1,7 +1,6 @@
 package dev.quorate.manager.state.etcd;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -260,9 +259,7 @@ final class StateSession implements AutoCloseable {
     }
 
     static OperatorException interrupted(InterruptedException cause) {
-        return new OperatorException(
-                Failure.INTERRUPTED,
-                ErrorCode.INTERRUPTED,
+        return ErrorCode.INTERRUPTED.error(
                 "interrupted while waiting for the state cluster",
                 "Completed steps are kept.",
                 "run the same command to resume",

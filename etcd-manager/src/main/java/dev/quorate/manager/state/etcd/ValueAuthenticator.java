@@ -1,7 +1,6 @@
 package dev.quorate.manager.state.etcd;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
@@ -68,9 +67,7 @@ record ValueAuthenticator(
 
     OperatorException refused(String key, String cause) {
         var name = settings.prefix() + key;
-        return new OperatorException(
-                Failure.MISMATCH,
-                ErrorCode.STATE_NOT_AUTHENTIC,
+        return ErrorCode.STATE_NOT_AUTHENTIC.error(
                 "cannot authenticate %s in the state cluster: %s"
                         .formatted(Text.printable(name), cause),
                 "The value was not used.",

@@ -1,7 +1,6 @@
 package dev.quorate.manager.state.file;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.FileLock;
@@ -168,12 +167,9 @@ public record FileStateStore(Path root) implements StateStore {
 
     private static OperatorException wrongOwner(
             Path root, UserPrincipal owner, String verb, @Nullable Throwable cause) {
-        return new OperatorException(
-                Failure.HOST_ACCESS,
-                ErrorCode.STATE_DIR_WRONG_OWNER,
+        return ErrorCode.IO_ERROR.error(
                 "cannot %s state directory %s as %s: it belongs to %s"
                         .formatted(verb, root, System.getProperty("user.name"), owner.getName()),
-                "Nothing was changed.",
                 "sudo -u %s QUORATE_HOME=%s quorate ...".formatted(owner.getName(), root),
                 cause);
     }

@@ -28,7 +28,7 @@ put() {
 fence() {
     directory "$state"
     exec 8>>"$state/change.lock"
-    flock -w 40 8 || fail HOST_UNRESPONSIVE "an earlier change still holds $state/change.lock"
+    flock -w 40 8 || fail TIMED_OUT "an earlier change still holds $state/change.lock"
     [ "$epoch" != - ] || return 0
     accepted=$(readlink "$state/epoch.$cluster_uid") || accepted=0
     [ "$epoch" -ge "$accepted" ] || fail LOCK_LOST "$accepted"
@@ -203,7 +203,7 @@ start() {
         systemctl reset-failed "$unit" 2>/dev/null || true
         systemctl start "$unit"
     fi
-    await 15 guard_has_finished || fail START_STUCK "the start guard has not finished after 15s; the disk may be hanging"
+    await 15 guard_has_finished || fail TIMED_OUT "the start guard has not finished after 15s; the disk may be hanging"
     status=$(property ExecMainStatus)
     if [ -z "$pid" ] && [ "$(property ExecMainCode)" = 1 ] && [ "$status" -ge 70 ]; then
         journalctl --sync || true
@@ -247,7 +247,7 @@ stop() {
     pid=$(etcd_on "$data")
     [ -z "$pid" ] || grep -qsF "/$unit" "/proc/$pid/cgroup" || kill "$pid" || true
     await "$1" has_exited || kill -KILL "$pid" || true
-    await 10 has_exited || fail PROCESS_STUCK "etcd (PID $pid) did not exit within 10s after SIGKILL"
+    await 10 has_exited || fail HOST_COMMAND_FAILED "etcd (PID $pid) did not exit within 10s after SIGKILL"
 }
 
 # quarantine NAME. Prints the directory. The order of the steps is that of Quarantine.java, and so is the choice of
@@ -301,7 +301,7 @@ quarantine() {
 
 purge() {
     fence
-    [ -d "$data/$1" ] && [ ! -L "$data/$1" ] || fail QUARANTINE_NOT_FOUND "$data contains no quarantined data named '$1'"
+    [ -d "$data/$1" ] && [ ! -L "$data/$1" ] || fail NOT_FOUND "$data contains no quarantined data named '$1'"
     pid=$(etcd_on "$data/$1")
     [ -z "$pid" ] || fail DATA_IN_USE "etcd (PID $pid) is running on $data/$1"
     rm -rf --one-file-system "${data:?}/$1"

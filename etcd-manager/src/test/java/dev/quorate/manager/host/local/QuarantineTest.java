@@ -282,7 +282,7 @@ class QuarantineTest {
         assertThatThrownBy(() -> member.local.purgeQuarantined(member.host, name))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo(ErrorCode.QUARANTINE_NOT_FOUND));
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.NOT_FOUND));
 
         assertThat(member.paths.member().resolve("wal/0.wal")).hasContent("log");
     }

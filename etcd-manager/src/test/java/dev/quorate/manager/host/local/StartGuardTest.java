@@ -128,7 +128,7 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(State.PLACED));
         Files.createDirectories(member.paths.dataDir());
 
-        assertRefused(member.launchSpec(State.PLACED), ErrorCode.DATA_NOT_PLACED);
+        assertRefused(member.launchSpec(State.PLACED), ErrorCode.DATA_LOST);
 
         assertRecordIs(State.PLACED);
     }
@@ -137,7 +137,7 @@ class StartGuardTest {
     void refusesWithoutRecord() throws Exception {
         member.writeData();
 
-        assertRefused(member.launchSpec(State.JOINED), ErrorCode.RECORD_MISSING);
+        assertRefused(member.launchSpec(State.JOINED), ErrorCode.RECORD_MISMATCH);
     }
 
     @Test
@@ -184,7 +184,7 @@ class StartGuardTest {
                         good.replace("  \"writtenAt\"", "  \"state\": \"PERMITTED\",\n  \"x\""))) {
             Files.writeString(member.paths.identityRecord(), bad);
 
-            assertRefused(member.launchSpec(State.JOINED), ErrorCode.RECORD_UNREADABLE);
+            assertRefused(member.launchSpec(State.JOINED), ErrorCode.RECORD_MISMATCH);
         }
     }
 

@@ -83,7 +83,7 @@ class KnownFlagsTest {
                         OperatorException.class,
                         () -> new KnownFlags(bench.machine()).of(binaries));
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_BINARY_CHANGED);
+        assertThat(refusal.code()).isEqualTo(ErrorCode.CHECKSUM_MISMATCH);
         assertThat(bench.directory("asked")).doesNotExist();
     }
 

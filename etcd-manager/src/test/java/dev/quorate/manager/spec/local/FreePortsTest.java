@@ -82,8 +82,7 @@ class FreePortsTest {
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> ports.choose(2, Set.of()))
-                .satisfies(
-                        failure -> assertThat(failure.code()).isEqualTo(ErrorCode.PORTS_EXHAUSTED))
+                .satisfies(failure -> assertThat(failure.code()).isEqualTo(ErrorCode.FAILED))
                 .withMessage("not enough free ports on 127.0.0.1: need 2 pairs, found 1");
     }
 

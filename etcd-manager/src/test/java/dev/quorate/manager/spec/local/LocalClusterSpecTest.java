@@ -108,7 +108,7 @@ class LocalClusterSpecTest {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> local().create(name, 3, EtcdVersion.DEFAULT, BASE))
                 .satisfies(refused -> assertThat(refused.failure()).isEqualTo(Failure.BAD_INPUT))
-                .satisfies(refused -> assertThat(refused.code()).isEqualTo(ErrorCode.NAME_INVALID));
+                .satisfies(refused -> assertThat(refused.code()).isEqualTo(ErrorCode.USAGE));
     }
 
     @ParameterizedTest
@@ -116,8 +116,7 @@ class LocalClusterSpecTest {
     void rejectsUnsupportedMemberCounts(int members) {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> local().create("dev", members, EtcdVersion.DEFAULT, BASE))
-                .satisfies(
-                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.MEMBERS_INVALID));
+                .satisfies(refused -> assertThat(refused.code()).isEqualTo(ErrorCode.USAGE));
     }
 
     @Test

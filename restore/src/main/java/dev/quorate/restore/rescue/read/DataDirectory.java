@@ -115,16 +115,13 @@ public final class DataDirectory implements Closeable {
         var wal = member(path).resolve("wal");
         var files = list(snap, "db", 1);
         if (!hasData(path)) {
-            throw new OperatorException(
-                    Failure.BAD_INPUT,
-                    ErrorCode.NOT_A_DATA_DIRECTORY,
+            throw ErrorCode.USAGE.error(
                     "%s is not an etcd data directory: %s"
                             .formatted(
                                     path,
                                     Files.exists(path)
                                             ? "it has neither member/snap/db nor member/wal/*.wal"
                                             : "it does not exist"),
-                    "Nothing was changed.",
                     "pass the directory that etcd's --data-dir names, such as /var/lib/etcd");
         }
         readLog(logs(path));
@@ -294,12 +291,7 @@ public final class DataDirectory implements Closeable {
     }
 
     private OperatorException inUse(String cause) {
-        return new OperatorException(
-                Failure.BAD_INPUT,
-                ErrorCode.DATA_IN_USE,
-                "%s is in use: %s".formatted(path, cause),
-                "Nothing was changed.",
-                STOP);
+        return ErrorCode.USAGE.error("%s is in use: %s".formatted(path, cause), STOP);
     }
 
     /// Refuses a result if etcd was started in the meantime, as a service manager would do.

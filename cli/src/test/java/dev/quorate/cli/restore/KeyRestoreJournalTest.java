@@ -1,4 +1,4 @@
-package dev.quorate.app.restore;
+package dev.quorate.cli.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.app.Caller;
+import dev.quorate.app.restore.KeyRestoreJournal;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.Shell;

@@ -1,4 +1,4 @@
-package dev.quorate.app.restore;
+package dev.quorate.cli.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;

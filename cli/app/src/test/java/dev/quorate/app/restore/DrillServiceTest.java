@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.TestState;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
-import dev.quorate.cli.Shell;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.restore.drill.LatestDrill;
@@ -78,9 +78,9 @@ public class DrillServiceTest {
 
     @Test
     void savesResultLocallyWhenBackupStoreIsUnreachable() throws Exception {
-        var shell = new Shell(directory.resolve("home"));
-        shell.register("dev");
-        var app = shell.environment().app();
+        var state = new TestState(directory.resolve("home"));
+        state.register("dev");
+        var app = state.app();
         try (var cluster = app.clusters().open("dev");
                 var scope = BackupScope.openConfigured(app.stateDirectory(), cluster)) {
             Files.move(app.stateDirectory().store(), directory.resolve("away"));

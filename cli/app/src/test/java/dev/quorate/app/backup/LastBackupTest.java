@@ -2,11 +2,11 @@ package dev.quorate.app.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.TestState;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.verify.HighWatermark.Archived;
 import dev.quorate.backup.verify.HighWatermark.Elsewhere;
-import dev.quorate.cli.Shell;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -31,9 +31,9 @@ class LastBackupTest {
 
     @BeforeEach
     void open() throws IOException {
-        var shell = new Shell(directory.resolve("home"));
-        shell.register("dev");
-        cluster = shell.environment().app().clusters().open("dev");
+        var state = new TestState(directory.resolve("home"));
+        state.register("dev");
+        cluster = state.app().clusters().open("dev");
     }
 
     @AfterEach

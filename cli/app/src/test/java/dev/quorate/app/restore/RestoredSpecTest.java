@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.TestState;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -12,7 +13,6 @@ import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.cli.Shell;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecOrigin;
@@ -58,7 +58,7 @@ class RestoredSpecTest {
 
     @BeforeEach
     void createStore() throws Exception {
-        app = new Shell(directory.resolve("home")).environment().app();
+        app = new TestState(directory.resolve("home")).app();
         store = Files.createDirectory(directory.resolve("store"));
     }
 

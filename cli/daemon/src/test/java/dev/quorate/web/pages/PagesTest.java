@@ -9,6 +9,7 @@ import static dev.quorate.web.pages.SampleRecords.writes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.TestState;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.KeyUsage;
@@ -19,7 +20,6 @@ import dev.quorate.app.status.ClusterSummary;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.cli.Shell;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.web.Request;
@@ -300,7 +300,7 @@ class PagesTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "/recovery", "/keys"})
     void clusterWithoutAProbeHasEveryPage(String page) throws Exception {
-        new Shell(home).register("dev");
+        new TestState(home).register("dev");
 
         var response = pages().handle(Request.of("/clusters/dev" + page));
 
@@ -313,7 +313,7 @@ class PagesTest {
 
     @Test
     void badAddressesGetAnErrorPage() throws Exception {
-        new Shell(home).register("dev");
+        new TestState(home).register("dev");
         var pages = pages();
 
         Map.of(
@@ -345,8 +345,8 @@ class PagesTest {
     @CsvSource({"ACTIVE, UNKNOWN", "RESTORING, RESTORING", "BOOTSTRAPPING, BOOTSTRAPPING"})
     void clusterListShowsTheLifecycleStateUnlessActive(ClusterRecord.State state, String shown)
             throws Exception {
-        new Shell(home).register("dev");
-        var app = new Shell(home).environment().app();
+        new TestState(home).register("dev");
+        var app = new TestState(home).app();
         var files = app.stateDirectory().cluster("dev").orElseThrow();
         files.write(files.record().in(state));
 
@@ -356,7 +356,7 @@ class PagesTest {
     }
 
     private Pages pages() {
-        var app = new Shell(home).environment().app();
+        var app = new TestState(home).app();
         return new Pages(
                 new LiveStatus(app, new Metrics("1", app.clock())),
                 new ActivityService(app, AgeIdentities.NONE));

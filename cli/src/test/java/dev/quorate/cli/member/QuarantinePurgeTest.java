@@ -1,4 +1,4 @@
-package dev.quorate.app.cluster;
+package dev.quorate.cli.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 
-class QuarantineServiceTest {
+class QuarantinePurgeTest {
     @TempDir Path directory;
 
     private Shell shell;
@@ -59,15 +59,5 @@ class QuarantineServiceTest {
 
         assertThat(purge(new Shell(shell.home(), tomorrow), confirmation).exit()).isZero();
         assertThat(quarantined).doesNotExist();
-    }
-
-    @Test
-    void fullDiskErrorSuggestsHowToFreeSpace() {
-        var full = new IOException("No space left on device");
-
-        assertThat(QuarantineService.diskFull(full, shell.home()))
-                .hasValueSatisfying(
-                        refusal -> assertThat(refusal.remedy()).contains("journalctl --vacuum"));
-        assertThat(QuarantineService.diskFull(new IOException("broken"), shell.home())).isEmpty();
     }
 }

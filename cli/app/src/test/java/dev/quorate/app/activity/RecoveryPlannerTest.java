@@ -3,10 +3,10 @@ package dev.quorate.app.activity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.app.TestState;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.cli.Shell;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,9 +82,9 @@ class RecoveryPlannerTest {
 
     @Test
     void refusesAThirdPlanUntilAnotherHasEnded(@TempDir Path home) throws Exception {
-        var shell = new Shell(home);
-        shell.register("dev");
-        var activity = new ActivityService(shell.environment().app(), AgeIdentities.NONE);
+        var state = new TestState(home);
+        state.register("dev");
+        var activity = new ActivityService(state.app(), AgeIdentities.NONE);
         var plan =
                 new RecoveryPlan(
                         Optional.empty(), Optional.empty(), List.of(), List.of(), List.of());

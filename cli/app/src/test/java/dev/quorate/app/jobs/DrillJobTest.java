@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.restore.DrillServiceTest;
 import dev.quorate.backup.schedule.Job.Outcome;
-import dev.quorate.cli.Shell;
 import dev.quorate.manager.state.LockManager;
 
 import org.junit.jupiter.api.Test;
@@ -47,9 +45,7 @@ class DrillJobTest {
     void reportsCorruptionWithRemedyWithoutRetrying() {
         var drill = DrillServiceTest.drill(140, 0, Optional.of("the backup cannot be restored"));
         var damage =
-                new OperatorException(
-                        Failure.MISMATCH,
-                        ErrorCode.BACKUP_DAMAGED,
+                ErrorCode.BACKUP_DAMAGED.error(
                         "backup x is corrupt",
                         "Nothing was written.",
                         "use the previous backup: --to-snapshot w");
@@ -85,16 +81,5 @@ class DrillJobTest {
                     .satisfies(
                             problem -> assertThat(problem.code()).isEqualTo(ErrorCode.PREEMPTED));
         }
-    }
-
-    @Test
-    void daemonRejectsMissingIdentityFileBeforeStarting() {
-        var shell = new Shell(directory.resolve("home"));
-
-        var refused = shell.run("daemon", "run", "--identity", directory.resolve("a").toString());
-
-        assertThat(refused.exit()).isEqualTo(2);
-        assertThat(refused.err()).contains("a does not exist or is not a regular file");
-        assertThat(directory).isEmptyDirectory();
     }
 }

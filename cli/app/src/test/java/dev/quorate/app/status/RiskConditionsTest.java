@@ -2,7 +2,7 @@ package dev.quorate.app.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.cli.Shell;
+import dev.quorate.app.TestState;
 import dev.quorate.manager.observe.ClusterView;
 
 import org.junit.jupiter.api.io.TempDir;
@@ -38,9 +38,9 @@ class RiskConditionsTest {
             String warning,
             @TempDir Path directory)
             throws Exception {
-        var shell = new Shell(directory.resolve("home"));
-        shell.register("dev");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        var state = new TestState(directory.resolve("home"));
+        state.register("dev");
+        try (var cluster = state.app().clusters().open("dev")) {
             Files.writeString(
                     Files.createDirectories(cluster.state().directory().resolve("records"))
                             .resolve("last-backup.json"),

@@ -1,9 +1,10 @@
-package dev.quorate.app.cluster;
+package dev.quorate.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -21,7 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-class SpecLoaderTest {
+class SpecFileTest {
     @TempDir Path directory;
 
     @ParameterizedTest(name = "{0}, for {1}: {2}")

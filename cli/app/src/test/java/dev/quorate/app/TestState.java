@@ -1,0 +1,37 @@
+package dev.quorate.app;
+
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// A state directory for a test, with its own etcd cache beside it.
+public record TestState(Path home) {
+    public Map<String, String> variables() {
+        return Map.of(
+                "QUORATE_HOME", home.toString(),
+                "QUORATE_CACHE", home.resolveSibling("cache").toString(),
+                "PATH", System.getenv("PATH"));
+    }
+
+    public AppContext app() {
+        return new AppContext(variables(), InstantSource.system());
+    }
+
+    /// Registers a single-member cluster without starting it.
+    public void register(String name) throws IOException {
+        var spec =
+                new LocalClusterSpec(FreePorts.of(home), Set.of())
+                        .create(name, 1, EtcdVersion.DEFAULT, home.resolve("data"));
+        try (var cluster = app().clusters().prepare(spec, "", Optional.empty())) {
+            cluster.state().write(cluster.record().in(State.ACTIVE));
+        }
+    }
+}
