@@ -5,7 +5,7 @@ import static dev.quorate.tests.adoption.AdoptedCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.AppContext;
-import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Ports;
@@ -163,9 +163,8 @@ class KubeRestoreIT {
         var start = Instant.now();
         delete("namespace", "spike");
         var activity =
-                new ActivityService(
-                        new AppContext(quorate.environment(), InstantSource.system()),
-                        AgeIdentities.NONE);
+                new Services(new AppContext(quorate.environment(), InstantSource.system()))
+                        .activity(AgeIdentities.NONE);
 
         var plan =
                 await(
@@ -193,9 +192,8 @@ class KubeRestoreIT {
         var start = Instant.now();
         delete("role", name, "-n", "hostile");
         var activity =
-                new ActivityService(
-                        new AppContext(quorate.environment(), InstantSource.system()),
-                        AgeIdentities.NONE);
+                new Services(new AppContext(quorate.environment(), InstantSource.system()))
+                        .activity(AgeIdentities.NONE);
 
         var plan =
                 await(

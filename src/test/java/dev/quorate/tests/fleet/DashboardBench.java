@@ -4,9 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.app.activity.MinuteFile;
 import dev.quorate.app.activity.MinuteFile.Minute;
-import dev.quorate.app.activity.RecoveryTimeline.Coverage;
-import dev.quorate.app.activity.RecoveryTimeline.Snapshot;
-import dev.quorate.app.activity.StoreListing;
+import dev.quorate.app.inventory.RecoveryTimeline.Coverage;
+import dev.quorate.app.inventory.RecoveryTimeline.Snapshot;
+import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.tests.fixture.InProcessCli;
 

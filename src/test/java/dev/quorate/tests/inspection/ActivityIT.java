@@ -13,6 +13,7 @@ import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.RecoveryPlan;
 import dev.quorate.app.backup.DeletionBurst;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.control.Cluster;
@@ -95,7 +96,7 @@ class ActivityIT {
     void recordsHistoryAcrossKillAndPlansRestoreOfDeletedKeys() throws Exception {
         quorate.create(NAME, 1, "3.6.16");
         var daemon = quorate.start("daemon", "run", "--listen", "off");
-        var activity = new ActivityService(app(), AgeIdentities.NONE);
+        var activity = new Services(app()).activity(AgeIdentities.NONE);
         try (var cluster = app().open(NAME);
                 var keys =
                         KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
@@ -162,7 +163,7 @@ class ActivityIT {
     void plansForAllBurstsOfAnIncident() throws Exception {
         quorate.create(NAME, 1, "3.6.16");
         quorate.start("daemon", "run", "--listen", "off");
-        var activity = new ActivityService(app(), AgeIdentities.NONE);
+        var activity = new Services(app()).activity(AgeIdentities.NONE);
         try (var cluster = app().open(NAME);
                 var keys =
                         KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
@@ -212,8 +213,8 @@ class ActivityIT {
         quorate.succeed(
                 "cluster", "create", NAME, "-f", age.writeSpec(quorate.home(), 1, "").toString());
         quorate.start("daemon", "run", "--listen", "off");
-        var locked = new ActivityService(app(), AgeIdentities.NONE);
-        var unlocked = new ActivityService(app(), AgeIdentities.read(age.identity()));
+        var locked = new Services(app()).activity(AgeIdentities.NONE);
+        var unlocked = new Services(app()).activity(AgeIdentities.read(age.identity()));
         try (var cluster = app().open(NAME);
                 var keys =
                         KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {

@@ -10,7 +10,7 @@ import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Conditions;
-import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.daemon.metrics.ClusterCollector;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;

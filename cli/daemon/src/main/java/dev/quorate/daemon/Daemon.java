@@ -6,7 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.app.notify.DaemonConfig;
-import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.directory.StateDirectory;

@@ -6,8 +6,7 @@ import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.DashboardAddress;
-import dev.quorate.app.activity.ActivityService;
-import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.ListenAddress.At;
 import dev.quorate.daemon.ListenAddress.Off;
@@ -57,10 +56,11 @@ public final class HttpListener implements AutoCloseable {
             AgeIdentities identities,
             ListenAddress listen,
             Optional<ServerCertificate> certificate) {
-        var live = new LiveStatus(app, metrics);
-        var activity = new ActivityService(app, identities);
-        var api = new Api(app, live, activity);
-        var pages = new Pages(live, activity);
+        var services = new Services(app);
+        var live = services.liveStatus(metrics);
+        var activity = services.activity(identities);
+        var api = new Api(services, live, activity);
+        var pages = new Pages(live, activity, services.operations());
         var access = new AccessControl(new Credentials(app.stateRoot(), app.clock()), certificate);
         Handler restricted = request -> (Api.covers(request) ? api : pages).handle(request);
         return new HttpListener(

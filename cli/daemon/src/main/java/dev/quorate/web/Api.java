@@ -3,17 +3,15 @@ package dev.quorate.web;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.cluster.OperationService;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.StatusService;
+import dev.quorate.app.wiring.Services;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -26,7 +24,7 @@ import java.util.regex.Pattern;
 
 /// Serves the result records of the application layer under `/api/v1`, as `-o json` prints them.
 /// `openapi.json` describes each path.
-public record Api(AppContext app, LiveStatus live, ActivityService activity) implements Handler {
+public record Api(Services services, LiveStatus live, ActivityService activity) implements Handler {
     private static final Pattern CLUSTER = Pattern.compile("/api/v1/clusters/([^/]+)(/[a-z-]+)?");
     private static final String JSON = "application/json";
     private static final Duration DEFAULT_RANGE = Duration.ofDays(1);
@@ -51,7 +49,7 @@ public record Api(AppContext app, LiveStatus live, ActivityService activity) imp
         return json(
                 200,
                 switch (request.path()) {
-                    case "/api/v1/daemon" -> new StatusService(app).daemon(ProgressListener.NONE);
+                    case "/api/v1/daemon" -> services.status().daemon(ProgressListener.NONE);
                     case "/api/v1/clusters" -> new Items<>(live.summaries());
                     default -> cluster(request);
                 });
@@ -63,29 +61,31 @@ public record Api(AppContext app, LiveStatus live, ActivityService activity) imp
             throw notFound(request);
         }
         var name = path.group(1);
-        var to = time(request, "to").orElseGet(app.clock()::instant);
+        var to = time(request, "to").orElseGet(services.app().clock()::instant);
         var from = time(request, "from").orElse(to.minus(DEFAULT_RANGE));
         if (!from.isBefore(to)) {
             throw invalid("from must be before to");
         }
         return switch (Objects.requireNonNullElse(path.group(2), "")) {
-            case "" -> new StatusService(app).status(name, StatusService.PROBE_TIMEOUT);
+            case "" -> services.status().status(name, StatusService.PROBE_TIMEOUT);
             case "/history" -> {
-                try (var cluster = app.open(name)) {
-                    yield new Items<>(new OperationService(app).history(cluster));
+                try (var cluster = services.app().open(name)) {
+                    yield new Items<>(services.operations().history(cluster));
                 }
             }
             case "/backups" -> {
-                try (var scope = BackupScope.openForReading(app, name, Optional.empty())) {
-                    yield new BackupService(app, scope).list(ProgressListener.NONE);
+                try (var scope =
+                        BackupScope.openForReading(services.app(), name, Optional.empty())) {
+                    yield services.backups(scope).list(ProgressListener.NONE);
                 }
             }
             case "/window" -> {
-                try (var scope = BackupScope.openForReading(app, name, Optional.empty())) {
-                    yield new BackupService(app, scope).window(ProgressListener.NONE);
+                try (var scope =
+                        BackupScope.openForReading(services.app(), name, Optional.empty())) {
+                    yield services.backups(scope).window(ProgressListener.NONE);
                 }
             }
-            case "/schedules" -> new ScheduleService(app).list(name, ScheduleService.DOCUMENT_RUNS);
+            case "/schedules" -> services.schedules().list(name, ScheduleService.DOCUMENT_RUNS);
             case "/activity" -> activity.series(name, from, to, BUCKETS);
             case "/backup-days" -> new Items<>(activity.backupDays(name));
             case "/timeline" -> activity.timeline(name);

@@ -7,9 +7,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.access.AccessService;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.Credentials.Kind;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.KeyPairDirectory;
@@ -185,8 +185,8 @@ class WebServerTest {
         assertThat(get("/", LOCAL, bearer).status()).isEqualTo(200);
 
         var access =
-                new AccessService(
-                        new AppContext(Map.of("QUORATE_HOME", root.toString()), () -> now));
+                new Services(new AppContext(Map.of("QUORATE_HOME", root.toString()), () -> now))
+                        .access();
         access.revoke(token.credential().id());
         assertThat(get("/", LOCAL, bearer).status()).isEqualTo(401);
         assertThat(get("/", LOCAL, other).status()).isEqualTo(200);

@@ -2,7 +2,6 @@ package dev.quorate.cli.admin;
 
 import dev.quorate.Failure;
 import dev.quorate.app.ResultJson;
-import dev.quorate.app.notify.NotificationService;
 import dev.quorate.app.notify.NotificationService.Delivery;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
@@ -29,7 +28,7 @@ public final class DaemonNotifyTestCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var deliveries = new NotificationService(app()).test();
+        var deliveries = services().notifications().test();
         var table = new Table("CHANNEL", "RESULT");
         for (var each : deliveries) {
             table.row(each.channel(), each.error().map("FAILED: "::concat).orElse("delivered"));

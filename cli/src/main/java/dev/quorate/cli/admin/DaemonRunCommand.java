@@ -1,7 +1,6 @@
 package dev.quorate.cli.admin;
 
 import dev.quorate.app.BuildVersion;
-import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ServerOptions;
@@ -64,7 +63,7 @@ public final class DaemonRunCommand extends BaseCommand {
                 new Daemon(
                         home,
                         binaries,
-                        Jobs.of(app(), binaries, identities).forDaemon(),
+                        services().jobs(binaries, identities).forDaemon(),
                         metrics,
                         HttpListener.of(
                                 app(), metrics, identities, loaded.listen(), loaded.certificate()),

@@ -3,8 +3,7 @@ package dev.quorate.cli.admin;
 import dev.quorate.Text;
 import dev.quorate.app.status.DaemonDecision;
 import dev.quorate.app.status.DaemonStatus;
-import dev.quorate.app.status.StatusService;
-import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -34,7 +33,7 @@ public final class DaemonStatusCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        var status = new StatusService(app()).daemon(terminal());
+        var status = services().status().daemon(terminal());
         terminal().print(status, output.format, this::printText);
         return status.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
     }

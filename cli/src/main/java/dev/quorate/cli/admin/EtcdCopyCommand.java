@@ -1,6 +1,6 @@
 package dev.quorate.cli.admin;
 
-import dev.quorate.app.restore.ExternalBinaries;
+import dev.quorate.app.host.ExternalBinaries;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;

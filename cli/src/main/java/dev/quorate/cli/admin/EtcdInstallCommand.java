@@ -1,6 +1,5 @@
 package dev.quorate.cli.admin;
 
-import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -67,8 +66,7 @@ public final class EtcdInstallCommand extends BaseCommand {
         if (sha256 != null && from == null) {
             throw usageError("--sha256 requires --from; downloads are verified automatically");
         }
-        var installed =
-                new EtcdReleaseService(app()).install(parsed, platform(), from, sha256, terminal);
+        var installed = services().releases().install(parsed, platform(), from, sha256, terminal);
         terminal.print(
                 installed,
                 output.format,

@@ -1,6 +1,5 @@
 package dev.quorate.cli.admin;
 
-import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.app.EtcdReleaseService.Release;
 import dev.quorate.app.ResultJson;
 import dev.quorate.cli.command.BaseCommand;
@@ -37,7 +36,7 @@ public final class EtcdListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var releases = new EtcdReleaseService(app()).list();
+        var releases = services().releases().list();
         terminal.print(new ResultJson.Items<>(releases), output.format, _ -> printText(releases));
         if (releases.isEmpty()) {
             terminal.next(

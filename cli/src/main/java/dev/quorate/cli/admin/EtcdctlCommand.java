@@ -1,6 +1,5 @@
 package dev.quorate.cli.admin;
 
-import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.manager.release.EtcdBinary;
@@ -41,14 +40,14 @@ public final class EtcdctlCommand extends BaseCommand {
         var command = new ArrayList<String>();
         ProcessBuilder etcdctl;
         try (var cluster = app().open(option.name)) {
-            var binaries = new ClusterService(app()).binaries(cluster, terminal);
+            var binaries = services().clusters().binaries(cluster, terminal);
             command.add(binaries.verified(EtcdBinary.ETCDCTL).toString());
             command.addAll(arguments);
             etcdctl = new ProcessBuilder(command).inheritIO();
             etcdctl.environment()
                     .keySet()
                     .removeIf(name -> name.matches("ETCDCTL_.*|(?i)https?_proxy"));
-            etcdctl.environment().putAll(new ClusterService(app()).etcdctlVariables(cluster));
+            etcdctl.environment().putAll(services().clusters().etcdctlVariables(cluster));
         }
         // etcdctl refuses a flag that is also set in the environment.
         for (var argument : arguments) {

@@ -1,7 +1,6 @@
 package dev.quorate.cli.admin;
 
 import dev.quorate.Text;
-import dev.quorate.app.StateService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.OutputOptions;
@@ -42,7 +41,7 @@ public final class StateMigrateCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var service = new StateService(app());
+        var service = services().state();
         var plan = service.migrate(to, false, caller());
         plan.warnings().forEach(warning -> terminal.note("warning: " + warning));
         var what =

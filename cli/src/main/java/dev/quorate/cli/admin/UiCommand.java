@@ -2,7 +2,6 @@ package dev.quorate.cli.admin;
 
 import dev.quorate.Text;
 import dev.quorate.app.ResultJson.Items;
-import dev.quorate.app.access.AccessService;
 import dev.quorate.app.access.AccessService.LoginLink;
 import dev.quorate.app.access.AccessService.Token;
 import dev.quorate.app.access.Credentials;
@@ -71,7 +70,7 @@ public final class UiCommand extends BaseCommand {
         if (expires != null && (!token || expires.isZero())) {
             throw usageError("--expires needs --token and a duration greater than 0");
         }
-        var access = new AccessService(app());
+        var access = services().access();
         if (token) {
             var issued = access.token(caller(), expires == null ? TOKEN_LIFETIME : expires);
             terminal().print(issued, output.format, this::printToken);

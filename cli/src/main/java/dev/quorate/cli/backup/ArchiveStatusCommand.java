@@ -39,7 +39,7 @@ public final class ArchiveStatusCommand extends RepositoryCommand {
                                                     .orElse("")));
         }
         try (var scope = openForReading()) {
-            var status = new ArchiveService(app(), scope).status();
+            var status = services().archive(scope).status();
             terminal().print(status, output.format, this::print);
             return status.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
         }

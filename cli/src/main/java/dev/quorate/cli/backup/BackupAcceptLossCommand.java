@@ -1,6 +1,5 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.app.jobs.InventoryService;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -34,7 +33,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     public Integer call() throws IOException {
         var terminal = terminal();
         try (var cluster = app().open(option.required())) {
-            var service = new InventoryService(app(), cluster);
+            var service = services().inventory(cluster);
             var inventory = service.scan();
             var loss = inventory.loss();
             loss.ifPresent(text -> terminal.note("Missing from the backup store: " + text));

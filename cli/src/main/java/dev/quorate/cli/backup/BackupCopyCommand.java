@@ -2,7 +2,6 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
-import dev.quorate.app.jobs.InventoryService;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -66,8 +65,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
         try (var scope = openTrusted()) {
             var copied = new CopyService(scope, app().clock()).copy(target, terminal());
             if (target.isPresent() && scope.cluster().isPresent()) {
-                new InventoryService(app(), scope.cluster().get())
-                        .refresh(target.get(), terminal());
+                services().inventory(scope.cluster().get()).refresh(target.get(), terminal());
             }
             terminal().print(copied, output.format, this::print);
             copied.problems().forEach(problem -> terminal().note("warning: " + problem));

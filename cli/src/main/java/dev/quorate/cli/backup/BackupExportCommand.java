@@ -48,7 +48,7 @@ public final class BackupExportCommand extends RepositoryCommand {
                     target + " already exists", "choose another path for --to-file");
         }
         try (var scope = openTrusted().withIdentities(identity.identities())) {
-            var exported = new BackupService(app(), scope).export(id, target, terminal());
+            var exported = services().backups(scope).export(id, target, terminal());
             terminal().print(exported, output.format, this::print);
             return ExitCode.DONE;
         }

@@ -1,6 +1,5 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.app.backup.BackupService;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -30,7 +29,7 @@ public final class BackupHoldCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         try (var scope = openForWriting()) {
-            var hold = new BackupService(app(), scope).hold(id, reason);
+            var hold = services().backups(scope).hold(id, reason);
             var text = "Backup %s is held and will not be pruned".formatted(hold.id());
             terminal().print(hold, output.format, _ -> terminal().data(text));
             return ExitCode.DONE;

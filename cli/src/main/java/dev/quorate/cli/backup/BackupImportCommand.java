@@ -1,7 +1,7 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.SnapshotFileService;
+import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.ExitCode;
 
@@ -39,7 +39,8 @@ public final class BackupImportCommand extends RepositoryCommand {
                                 "The import may be incomplete. Existing backups are unchanged.");
                 var scope = openForWriting()) {
             var imported =
-                    new SnapshotFileService(app())
+                    services()
+                            .snapshotFiles()
                             .importInto(scope, file, caller(), waiting.lockTimeout(), terminal);
             var backup = imported.backup();
             if (!imported.checksumVerified()) {

@@ -34,7 +34,7 @@ public final class BackupListCommand extends RepositoryCommand {
     public Integer call() throws IOException {
         var terminal = terminal();
         try (var scope = openForReading()) {
-            var listing = new BackupService(app(), scope).list(terminal);
+            var listing = services().backups(scope).list(terminal);
             terminal.print(listing, output.format, this::print);
             var catalog = listing.catalog();
             for (var object : catalog.unreadable()) {

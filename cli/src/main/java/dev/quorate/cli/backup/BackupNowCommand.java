@@ -36,7 +36,7 @@ public final class BackupNowCommand extends RepositoryCommand {
                                         + " backups are unchanged.");
                 var scope = openForWriting()) {
             IncompleteLifecycle.requireRestored(app(), scope.cluster().orElseThrow());
-            var service = new BackupService(app(), scope);
+            var service = services().backups(scope);
             var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();
             created.warnings().forEach(text -> terminal.note("warning: " + text));

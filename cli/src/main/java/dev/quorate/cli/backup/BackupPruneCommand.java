@@ -2,7 +2,6 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.PruneService;
-import dev.quorate.app.jobs.InventoryService;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.output.ExitCode;
@@ -59,14 +58,15 @@ public final class BackupPruneCommand extends RepositoryCommand {
             throw usageError("--keep must be at least 1");
         }
         try (var scope = openForWriting()) {
-            var service = new PruneService(app(), scope);
+            var service = services().pruning(scope);
             var plan = service.plan(keep, window, terminal());
             var result = plan.unapplied(change.dryRun);
             if (!change.dryRun && !plan.details().nothingToDo()) {
                 printPlan(plan);
                 confirm(plan, scope.name());
                 result = service.apply(plan, caller(), change.lockTimeout(), terminal());
-                new InventoryService(app(), scope.cluster().orElseThrow())
+                services()
+                        .inventory(scope.cluster().orElseThrow())
                         .refresh(scope.address(), terminal());
             }
             terminal().print(result, output.format, done -> printResult(plan, done));

@@ -1,6 +1,5 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.app.backup.BackupService;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.output.ExitCode;
 
@@ -27,7 +26,7 @@ public final class BackupReleaseCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException {
         try (var scope = openForWriting()) {
-            var service = new BackupService(app(), scope);
+            var service = services().backups(scope);
             var backup = service.find(id);
             if (backup.held()) {
                 terminal()

@@ -47,7 +47,7 @@ public final class BackupShowCommand extends RepositoryCommand {
         summary.validate(spec.commandLine());
         var terminal = terminal();
         try (var scope = openForReading().withIdentities(identity.identities())) {
-            var service = new BackupService(app(), scope);
+            var service = services().backups(scope);
             var backup = service.find(id);
             // The manifest is printed even if the snapshot turns out to be unreadable.
             if (!output.format.document()) {

@@ -94,7 +94,7 @@ public final class BackupVerifyCommand extends RepositoryCommand {
             throw usageError("ID, --all and --share are mutually exclusive");
         }
         try (var scope = openForReading().withIdentities(identity.identities())) {
-            var service = new VerifyService(app(), scope);
+            var service = services().verification(scope);
             var requested = VerificationLevel.valueOf(level.name());
             var result =
                     all || share != null

@@ -1,7 +1,6 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.backup.WindowInfo;
 import dev.quorate.cli.output.ExitCode;
@@ -27,7 +26,7 @@ public final class BackupWindowCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException {
         try (var scope = openForReading()) {
-            var window = new BackupService(app(), scope).window(terminal());
+            var window = services().backups(scope).window(terminal());
             terminal().print(window, output.format, this::print);
             window.unusable().forEach(object -> terminal().note(object.warning()));
             return window.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;

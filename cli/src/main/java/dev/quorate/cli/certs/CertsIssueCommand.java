@@ -62,7 +62,8 @@ public final class CertsIssueCommand extends BaseCommand {
         }
         try (var cluster = app().openManaged(option.required())) {
             var issued =
-                    new CertificateService(app())
+                    services()
+                            .certificates()
                             .issue(cluster, name, out, waiting.lockTimeout(), caller());
             terminal().print(issued, output.format, this::printText);
         }

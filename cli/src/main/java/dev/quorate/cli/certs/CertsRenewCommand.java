@@ -51,7 +51,7 @@ public final class CertsRenewCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var service = new CertificateService(app());
+        var service = services().certificates();
         var request =
                 new CertificateService.RenewalRequest(
                         member, all, change.lockTimeout(), change.timeout);

@@ -52,7 +52,7 @@ public final class CertsStatusCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         try (var cluster = app().openManaged(option.name)) {
-            var report = new CertificateService(app()).status(cluster, deadline);
+            var report = services().certificates().status(cluster, deadline);
             terminal.print(report, output.format, this::printText);
             var problems =
                     report.items().stream()

@@ -41,7 +41,7 @@ public final class RotateCaCommand extends CommandGroup {
         public Integer call() throws IOException, InterruptedException {
             try (var cluster = app().openManaged(option.required())) {
                 awaitReady(cluster);
-                var plan = new CaRotationService(app()).plan(cluster, first());
+                var plan = services().caRotation().plan(cluster, first());
                 if (!plan.brokenClients().isEmpty()) {
                     warn(
                             "these client certificates will stop working: "

@@ -3,7 +3,6 @@ package dev.quorate.cli.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.cli.command.ChangeCommand;
@@ -92,7 +91,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             throw usageError("--trust requires --store, the location of the existing backups");
         }
         var escrowKeys = escrow.recipients(spec.commandLine());
-        var service = new AdoptionService(app());
+        var service = services().adoption();
         var nodes = new NodeDiscovery(app(), name);
         var resolved =
                 connection.resolve(

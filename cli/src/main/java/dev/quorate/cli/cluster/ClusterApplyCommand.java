@@ -1,7 +1,6 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
-import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
@@ -56,16 +55,12 @@ public final class ClusterApplyCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var service = new ClusterService(app());
+        var service = services().clusters();
         var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = app().open(option.required())) {
             if (cluster.isExternal()) {
                 return new AdoptionFlow(
-                                new AdoptionService(app()),
-                                terminal(),
-                                change,
-                                output.format,
-                                caller())
+                                services().adoption(), terminal(), change, output.format, caller())
                         .apply(cluster, file, escrowKeys, confirm);
             }
             awaitReady(cluster);
@@ -88,7 +83,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
     /// member serves them.
     private boolean reissueCertificates(Cluster cluster, List<String> extraNames)
             throws IOException, InterruptedException {
-        var service = new CertificateService(app());
+        var service = services().certificates();
         var terminal = terminal();
         if (!service.namesDiffer(cluster, extraNames)) {
             return true;

@@ -1,11 +1,10 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
-import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.cluster.ClusterCreator;
-import dev.quorate.app.doctor.ServerCheck;
-import dev.quorate.app.doctor.Servers;
+import dev.quorate.app.host.ServerCheck;
+import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.option.EscrowOption;
@@ -82,12 +81,12 @@ public final class ClusterCreateCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var creator = new ClusterCreator(app());
+        var creator = services().creator();
         var request = request(creator);
         var external = request.file().filter(read -> read.external().isPresent());
         if (external.isPresent()) {
             return new AdoptionFlow(
-                            new AdoptionService(app()), terminal, change, output.format, caller())
+                            services().adoption(), terminal, change, output.format, caller())
                     .adopt(external.get(), Map.of(), List.of(), false);
         }
         var name = request.name();

@@ -65,7 +65,8 @@ public final class ClusterDestroyCommand extends ChangeCommand {
                     "This stops cluster \"%s\" and disconnects its clients. Its data is quarantined, not deleted."
                             .formatted(cluster.name());
             execute(
-                    new ClusterService(app())
+                    services()
+                            .clusters()
                             .planDestroy(
                                     cluster,
                                     override.reasonFor(

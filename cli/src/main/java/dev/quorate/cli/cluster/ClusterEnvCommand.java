@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
@@ -36,7 +35,7 @@ public final class ClusterEnvCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var service = new ClusterService(app());
+        var service = services().clusters();
         try (var cluster = app().open(option.or(name).name)) {
             var directory = service.etcdctlDirectory(cluster, terminal);
             service.etcdctlVariables(cluster)

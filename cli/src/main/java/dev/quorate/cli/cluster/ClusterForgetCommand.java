@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -33,7 +32,7 @@ public final class ClusterForgetCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var service = new AdoptionService(app());
+        var service = services().adoption();
         try (var cluster = app().open(option.or(name).required())) {
             var active = service.isProtected(cluster);
             if (change.dryRun) {

@@ -3,7 +3,6 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Text;
 import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.cluster.HistoryItem;
-import dev.quorate.app.cluster.OperationService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
@@ -46,7 +45,7 @@ public final class ClusterHistoryCommand extends BaseCommand {
         try (var cluster = app().open(option.or(name).name)) {
             terminal()
                     .print(
-                            new Items<>(new OperationService(app()).history(cluster)),
+                            new Items<>(services().operations().history(cluster)),
                             output.format,
                             history -> printText(history.items()));
         }

@@ -2,7 +2,6 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.status.ClusterSummary;
-import dev.quorate.app.status.StatusService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -31,7 +30,7 @@ public final class ClusterListCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var clusters = new StatusService(app()).list(all, terminal());
+        var clusters = services().status().list(all, terminal());
         terminal().print(new ResultJson.Items<>(clusters), output.format, this::printText);
         return clusters.stream().allMatch(ClusterSummary::readable)
                 ? ExitCode.DONE

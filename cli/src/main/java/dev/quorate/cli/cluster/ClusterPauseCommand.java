@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.PauseService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 
@@ -42,7 +41,7 @@ public final class ClusterPauseCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException {
         try (var cluster = app().openManaged(option.or(name).required())) {
-            return execute(new PauseService(app()).planPause(cluster, reason, caller()));
+            return execute(services().pauses().planPause(cluster, reason, caller()));
         }
     }
 }

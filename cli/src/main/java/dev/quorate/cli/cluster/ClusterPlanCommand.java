@@ -1,8 +1,6 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.app.AppContext;
-import dev.quorate.app.adoption.AdoptionService;
-import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.option.ChangeOptions;
@@ -46,17 +44,13 @@ public final class ClusterPlanCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var service = new ClusterService(app());
+        var service = services().clusters();
         try (var cluster = app().open(option.or(name).name)) {
             if (cluster.isExternal()) {
                 var dryRun = new ChangeOptions();
                 dryRun.dryRun = true;
                 return new AdoptionFlow(
-                                new AdoptionService(app()),
-                                terminal,
-                                dryRun,
-                                output.format,
-                                caller())
+                                services().adoption(), terminal, dryRun, output.format, caller())
                         .apply(cluster, file, List.of(), null);
             }
             AppContext.requireNotDestroyed(cluster);

@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.PauseService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 
@@ -37,7 +36,7 @@ public final class ClusterResumeCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException {
         try (var cluster = app().openManaged(option.or(name).required())) {
-            return execute(new PauseService(app()).planResume(cluster, reason));
+            return execute(services().pauses().planResume(cluster, reason));
         }
     }
 }

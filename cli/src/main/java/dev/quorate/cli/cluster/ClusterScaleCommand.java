@@ -1,7 +1,6 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
-import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 
@@ -40,7 +39,7 @@ public final class ClusterScaleCommand extends ChangeCommand {
         }
         try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
-            var plan = new ClusterService(app()).planScale(cluster, voters);
+            var plan = services().clusters().planScale(cluster, voters);
             return execute(
                     plan,
                     prompt("Scale to " + Text.count(voters, "member")),

@@ -53,7 +53,7 @@ public final class ClusterStatusCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var status = new StatusService(app()).status(option.or(name).name, deadline);
+        var status = services().status().status(option.or(name).name, deadline);
         terminal().print(status, output.format, this::printText);
         return ExitCode.of(status.health());
     }

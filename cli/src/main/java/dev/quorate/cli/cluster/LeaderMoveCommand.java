@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 
@@ -35,7 +34,7 @@ public final class LeaderMoveCommand extends ChangeCommand {
         try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
             return execute(
-                    new ClusterService(app()).planLeaderMove(cluster, member),
+                    services().clusters().planLeaderMove(cluster, member),
                     Confirmation.NONE,
                     subject(cluster));
         }

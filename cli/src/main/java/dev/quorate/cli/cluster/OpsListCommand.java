@@ -33,7 +33,7 @@ public final class OpsListCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        var listing = new OperationService(app()).list(all, terminal());
+        var listing = services().operations().list(all, terminal());
         terminal().print(listing, output.format, this::printText);
         return listing.complete() ? ExitCode.DONE : ExitCode.WARNINGS;
     }

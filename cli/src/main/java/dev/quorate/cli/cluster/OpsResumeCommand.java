@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.OperationService;
 import dev.quorate.cli.command.ChangeCommand;
 
 import picocli.CommandLine.Command;
@@ -27,7 +26,7 @@ public final class OpsResumeCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var service = new OperationService(app());
+        var service = services().operations();
         try (var cluster = app().open(service.findUnfinished(id, terminal()).cluster())) {
             awaitReady(cluster);
             return execute(

@@ -1,7 +1,6 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.app.cluster.JournaledOperation;
-import dev.quorate.app.cluster.OperationService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -30,7 +29,7 @@ public final class OpsShowCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var terminal = terminal();
-        var operation = new OperationService(app()).find(id, terminal);
+        var operation = services().operations().find(id, terminal);
         terminal.print(
                 operation.details(),
                 output.format,

@@ -6,6 +6,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -48,6 +49,10 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
             app = environment().app();
         }
         return app;
+    }
+
+    protected final Services services() {
+        return new Services(app());
     }
 
     /// Returns whether this run may change a cluster's spec, record or keys. Such commands have

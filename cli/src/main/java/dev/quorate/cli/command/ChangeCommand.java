@@ -3,10 +3,9 @@ package dev.quorate.cli.command;
 import dev.quorate.Text;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeResult;
-import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.PauseService;
-import dev.quorate.app.doctor.ServerCheck;
-import dev.quorate.app.doctor.Servers;
+import dev.quorate.app.host.ServerCheck;
+import dev.quorate.app.host.Servers;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -35,7 +34,7 @@ public abstract class ChangeCommand extends BaseCommand {
 
     /// Waits, as far as `--wait` allows, until no other operation is changing the cluster.
     protected final void awaitReady(Cluster cluster) throws IOException, InterruptedException {
-        new ChangeService(app()).awaitReady(cluster, change.lockTimeout(), terminal());
+        services().changes().awaitReady(cluster, change.lockTimeout(), terminal());
     }
 
     /// Returns a yes-or-no prompt.
@@ -66,7 +65,7 @@ public abstract class ChangeCommand extends BaseCommand {
         if (!plan.isNoOp()) {
             confirmation.ask();
         }
-        print(new ChangeService(app()).apply(plan, change.timeouts(), caller(), terminal), outcome);
+        print(services().changes().apply(plan, change.timeouts(), caller(), terminal), outcome);
         return ExitCode.DONE;
     }
 
@@ -81,7 +80,7 @@ public abstract class ChangeCommand extends BaseCommand {
         } else {
             terminal.confirm(change, PlanView.capitalized(plan.action()));
             terminal.print(
-                    new PauseService(app()).apply(plan, caller()),
+                    services().pauses().apply(plan, caller()),
                     output.format,
                     _ -> terminal.data(plan.outcome()));
         }

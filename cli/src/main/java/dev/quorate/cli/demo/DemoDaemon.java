@@ -1,7 +1,7 @@
 package dev.quorate.cli.demo;
 
 import dev.quorate.app.BuildVersion;
-import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.daemon.Daemon;
@@ -37,7 +37,7 @@ final class DemoDaemon implements AutoCloseable {
                 new Daemon(
                         app.stateDirectory(),
                         binaries,
-                        Jobs.of(app, binaries, AgeIdentities.NONE).forDaemon(),
+                        new Services(app).jobs(binaries, AgeIdentities.NONE).forDaemon(),
                         metrics,
                         HttpListener.of(app, metrics, AgeIdentities.NONE, listen, Optional.empty()),
                         app.clock());

@@ -2,9 +2,9 @@ package dev.quorate.cli.host;
 
 import dev.quorate.Failure;
 import dev.quorate.Text;
-import dev.quorate.app.doctor.CheckStatus;
-import dev.quorate.app.doctor.ServerCheck;
-import dev.quorate.app.doctor.Servers;
+import dev.quorate.app.host.CheckStatus;
+import dev.quorate.app.host.ServerCheck;
+import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;

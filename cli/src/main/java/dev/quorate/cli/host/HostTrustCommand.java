@@ -1,8 +1,8 @@
 package dev.quorate.cli.host;
 
 import dev.quorate.Text;
-import dev.quorate.app.doctor.HostTrust;
-import dev.quorate.app.doctor.Servers;
+import dev.quorate.app.host.HostTrust;
+import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ConnectionOptions;

@@ -106,7 +106,7 @@ public final class KubeRestoreCommand extends BaseCommand {
         try (var scope =
                 trust.open(app(), option.required(), store.address(spec.commandLine()))
                         .withIdentities(identity.identities())) {
-            var service = new KubeRestoreService(app(), scope, storage.decoder());
+            var service = services().kubeRestores(scope, storage.decoder());
             var config = Kubeconfig.read(kubeconfig(), Optional.ofNullable(context));
             try (var plan = service.plan(selection, wanted, config, terminal)) {
                 plan.point().explanation().forEach(terminal::note);

@@ -2,11 +2,9 @@ package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.SnapshotFileService;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectReport;
 import dev.quorate.app.kube.ObjectService;
-import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.kubernetes.ObjectFilter;
@@ -138,7 +136,7 @@ abstract class ObjectCommand extends BaseCommand {
     final <T> T withScope(@Nullable Path file, Reader<BackupScope, T> reader)
             throws IOException, InterruptedException {
         if (file != null) {
-            try (var staged = new SnapshotFileService(app()).stage(file, terminal())) {
+            try (var staged = services().snapshotFiles().stage(file, terminal())) {
                 return reader.read(staged.scope());
             }
         }
@@ -158,7 +156,8 @@ abstract class ObjectCommand extends BaseCommand {
                 file,
                 scope -> {
                     try (var selection =
-                            new KeyRestoreService(app(), scope)
+                            services()
+                                    .keyRestores(scope)
                                     .select(target, KeyScope.all(), terminal())) {
                         var point = selection.point();
                         point.explanation().forEach(terminal()::note);

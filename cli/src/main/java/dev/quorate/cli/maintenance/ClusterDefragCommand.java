@@ -1,6 +1,5 @@
 package dev.quorate.cli.maintenance;
 
-import dev.quorate.app.maintenance.DefragService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 
@@ -54,7 +53,8 @@ public final class ClusterDefragCommand extends ChangeCommand {
         try (var cluster = app().open(option.required())) {
             awaitReady(cluster);
             var plan =
-                    new DefragService(app())
+                    services()
+                            .defrag()
                             .plan(
                                     cluster,
                                     Integer.parseInt(threshold.replace("%", "")),

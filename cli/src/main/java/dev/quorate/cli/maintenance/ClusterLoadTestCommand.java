@@ -4,7 +4,6 @@ import dev.quorate.Failure;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.maintenance.LoadTestResult;
-import dev.quorate.app.maintenance.LoadTestService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
@@ -81,7 +80,7 @@ public final class ClusterLoadTestCommand extends ChangeCommand {
         }
         var quotaBytes = quotaBytes();
         var terminal = terminal();
-        var service = new LoadTestService(app());
+        var service = services().loadTests();
         try (var cluster =
                 failover ? app().openManaged(option.required()) : app().open(option.required())) {
             if (failover) {

@@ -1,7 +1,6 @@
 package dev.quorate.cli.maintenance;
 
 import dev.quorate.app.cluster.MemberService;
-import dev.quorate.app.cluster.RolloutService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.EtcdVersionOption;
@@ -40,7 +39,7 @@ public final class ClusterUpgradeCommand extends ChangeCommand {
         var reason = override.reasonFor(MemberService.QUORUM_MARGIN, spec.commandLine());
         try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
-            var plan = new RolloutService(app()).planUpgrade(cluster, target, reason, terminal());
+            var plan = services().rollouts().planUpgrade(cluster, target, reason, terminal());
             if (!plan.preview().steps().isEmpty()) {
                 terminal()
                         .note(

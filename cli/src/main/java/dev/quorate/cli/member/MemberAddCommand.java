@@ -1,6 +1,5 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 
@@ -36,7 +35,7 @@ public final class MemberAddCommand extends ChangeCommand {
     public Integer call() throws IOException, InterruptedException {
         try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
-            var plan = new MemberService(app()).planAdd(cluster, host, terminal());
+            var plan = services().members().planAdd(cluster, host, terminal());
             execute(plan, prompt("Add a member"), "Member added");
             return EvenVoterWarning.warn(terminal(), plan.desired());
         }

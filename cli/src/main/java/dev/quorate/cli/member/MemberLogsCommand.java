@@ -1,6 +1,5 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
@@ -40,7 +39,7 @@ public final class MemberLogsCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         try (var cluster = app().openManaged(option.name)) {
-            new MemberService(app()).logs(cluster, member, lines).forEach(terminal()::data);
+            services().members().logs(cluster, member, lines).forEach(terminal()::data);
         }
         return ExitCode.DONE;
     }

@@ -1,6 +1,5 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.PauseService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
@@ -55,7 +54,7 @@ public final class MemberMaintenanceCommand extends ChangeCommand {
         }
         try (var cluster = app().openManaged(option.required())) {
             return execute(
-                    new PauseService(app()).planMaintenance(cluster, member, duration, caller()));
+                    services().pauses().planMaintenance(cluster, member, duration, caller()));
         }
     }
 }

@@ -41,7 +41,7 @@ abstract class MemberProcessCommand extends ChangeCommand {
             throws IOException, InterruptedException {
         try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
-            var plan = new MemberService(app()).plan(cluster, action, members, overrideReason);
+            var plan = services().members().plan(cluster, action, members, overrideReason);
             return execute(plan, confirmation, subject(cluster));
         }
     }

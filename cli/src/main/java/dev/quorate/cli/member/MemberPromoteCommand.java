@@ -1,6 +1,5 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 
@@ -33,7 +32,7 @@ public final class MemberPromoteCommand extends ChangeCommand {
     public Integer call() throws IOException, InterruptedException {
         try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
-            var plan = new MemberService(app()).planPromote(cluster, member);
+            var plan = services().members().planPromote(cluster, member);
             return execute(
                     plan, prompt("Promote " + member), "Member %s promoted".formatted(member));
         }

@@ -1,6 +1,5 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 
@@ -44,7 +43,7 @@ public final class MemberReplaceCommand extends ChangeCommand {
     public Integer call() throws IOException, InterruptedException {
         try (var cluster = app().openManaged(option.required())) {
             awaitReady(cluster);
-            var plan = new MemberService(app()).planReplace(cluster, member, host);
+            var plan = services().members().planReplace(cluster, member, host);
             return execute(
                     plan, prompt("Replace " + member), "Member %s replaced".formatted(member));
         }

@@ -35,7 +35,7 @@ public final class QuarantineListCommand extends BaseCommand {
         try (var cluster = app().openManaged(option.name)) {
             terminal()
                     .print(
-                            new Items<>(new QuarantineService(app()).list(cluster, warnings::add)),
+                            new Items<>(services().quarantine().list(cluster, warnings::add)),
                             output.format,
                             this::printText);
         }

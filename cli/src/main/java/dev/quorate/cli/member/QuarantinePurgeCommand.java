@@ -1,6 +1,5 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.QuarantineService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
@@ -52,7 +51,7 @@ public final class QuarantinePurgeCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var terminal = terminal();
-        var service = new QuarantineService(app());
+        var service = services().quarantine();
         try (var cluster = app().openManaged(option.required())) {
             var plan = service.planPurge(cluster, host, name);
             if (change.dryRun) {

@@ -5,9 +5,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.restore.DrillResult;
-import dev.quorate.app.restore.DrillService;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -89,7 +87,7 @@ public final class DrDrillCommand extends BaseCommand {
                                 app(), option.required(), store.address(spec.commandLine()))
                         .withIdentities(identity.identities())
                         .trusting(trust.fingerprints())) {
-            var service = new DrillService(app(), scope);
+            var service = services().drills(scope);
             var plan = service.plan(wanted, terminal);
             var point = plan.restore().point();
             terminal.note(
@@ -118,8 +116,9 @@ public final class DrDrillCommand extends BaseCommand {
 
     private int checkInPlace(BackupScope scope, long bytes) throws InterruptedException {
         try {
-            if (InPlaceService.check(
-                    app(), scope.cluster().orElseThrow(), bytes, caller(), terminal())) {
+            if (services()
+                    .inPlace()
+                    .check(scope.cluster().orElseThrow(), bytes, caller(), terminal())) {
                 terminal().note("The hosts meet the preconditions of an in-place restore.");
             }
             return ExitCode.DONE;

@@ -65,8 +65,9 @@ public final class DrRecoverManagerCommand extends BaseCommand {
         }
         var terminal = terminal();
         var service =
-                new ManagerRecovery(
-                        app(), address.get(), identity.identities(), trust.fingerprints());
+                services()
+                        .managerRecovery(
+                                address.get(), identity.identities(), trust.fingerprints());
         var plan = service.plan(name);
         for (var skipped : plan.skipped()) {
             terminal.note(

@@ -1,6 +1,5 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.app.recovery.QuorumStarter;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.output.ExitCode;
 
@@ -51,19 +50,24 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         try (var cluster = app().openManaged(flow.option.required());
-                var service =
-                        flow.service(
-                                app(), cluster, file, caller(), terminal, spec.commandLine())) {
+                var planner =
+                        flow.planner(
+                                services(),
+                                cluster,
+                                file,
+                                caller(),
+                                terminal,
+                                spec.commandLine())) {
 
-            var starter = new QuorumStarter(app(), cluster, terminal);
-            if (service.mayRestart() && flow.change.dryRun) {
+            var starter = services().quorumStarter(cluster, terminal);
+            if (planner.mayRestart() && flow.change.dryRun) {
                 var intact = starter.intactMembers();
                 if (!intact.isEmpty()) {
                     terminal.note(
                             "Would first start %s. This plan applies only if that does not restore quorum."
                                     .formatted(String.join(", ", intact)));
                 }
-            } else if (service.mayRestart()) {
+            } else if (planner.mayRestart()) {
                 var started = starter.start(caller(), flow.change.timeouts());
                 if (started.isPresent()) {
                     terminal.print(
@@ -79,7 +83,7 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                 }
             }
             return flow.execute(
-                    service, service.planRecovery(Optional.ofNullable(from)), true, terminal);
+                    planner, planner.planRecovery(Optional.ofNullable(from)), true, terminal);
         }
     }
 }

@@ -1,6 +1,5 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.app.restore.RunbookService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.StoreOptions;
@@ -42,7 +41,7 @@ public final class DrRunbookCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var service = new RunbookService(app());
+        var service = services().runbooks();
         var runbook =
                 service.generate(option.name, store.address(spec.commandLine()), store.arguments());
         runbook.storeProblem()

@@ -1,7 +1,6 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.restore.DrillService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -53,7 +52,7 @@ public final class DrStatusCommand extends BaseCommand {
         }
         try (var scope = trust.open(app(), option.name, store.address(spec.commandLine()))) {
             markIfUnverified(scope);
-            var history = new DrillService(app(), scope).history(last);
+            var history = services().drills(scope).history(last);
             if (output.format.document()) {
                 terminal.data(history, output.format);
             } else if (!history.items().isEmpty()) {

@@ -3,12 +3,12 @@ package dev.quorate.cli.restore;
 import static dev.quorate.cli.restore.RestoreView.field;
 
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.app.recovery.InPlacePlan;
+import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceResult;
-import dev.quorate.app.recovery.InPlaceService;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
@@ -53,8 +53,8 @@ final class InPlaceFlow {
     @Mixin ChangeOptions change;
     @Mixin OutputOptions output;
 
-    InPlaceService service(
-            AppContext app,
+    InPlacePlanner planner(
+            Services services,
             Cluster cluster,
             @Nullable Path specFile,
             Caller caller,
@@ -62,25 +62,25 @@ final class InPlaceFlow {
             CommandLine commandLine)
             throws IOException, InterruptedException {
         var skip = override.reasonFor(ClusterService.UNREACHABLE_HOSTS, commandLine).isPresent();
-        return InPlaceService.open(
-                app,
-                cluster,
-                new InPlaceService.Options(
-                        store.address(commandLine),
-                        identity.identities(),
-                        trust.fingerprints(),
-                        skip,
-                        Optional.ofNullable(specFile),
-                        terminal.arguments(),
-                        caller,
-                        change.timeouts()),
-                terminal);
+        return services.inPlace()
+                .open(
+                        cluster,
+                        new InPlacePlanner.Options(
+                                store.address(commandLine),
+                                identity.identities(),
+                                trust.fingerprints(),
+                                skip,
+                                Optional.ofNullable(specFile),
+                                terminal.arguments(),
+                                caller,
+                                change.timeouts()),
+                        terminal);
     }
 
     /// Shows a plan and, unless this is a dry run, confirms and applies it.
     ///
     /// @param recovery whether the cluster had lost quorum, so that an undo is no way back
-    int execute(InPlaceService service, InPlacePlan plan, boolean recovery, Terminal terminal)
+    int execute(InPlacePlanner planner, InPlacePlan plan, boolean recovery, Terminal terminal)
             throws IOException, InterruptedException {
         if (!change.dryRun || !output.format.document()) {
             lines(plan).forEach(terminal::note);
@@ -108,7 +108,7 @@ final class InPlaceFlow {
                                 : "This stops cluster \"%s\" and replaces its data. The current"
                                         + " data is quarantined, not deleted.")
                         .formatted(plan.cluster()));
-        var result = service.apply(plan);
+        var result = planner.apply(plan);
         terminal.print(result, output.format, _ -> print(result, recovery, terminal));
         return ExitCode.DONE;
     }

@@ -96,7 +96,7 @@ public final class RestoreKeysCommand extends BaseCommand {
         try (var scope =
                 trust.open(app(), option.name, store.address(spec.commandLine()))
                         .withIdentities(identity.identities())) {
-            var service = new KeyRestoreService(app(), scope);
+            var service = services().keyRestores(scope);
             try (var selection = service.select(wanted, keys.scope(), terminal())) {
                 view.point(selection.point());
                 if (into != null) {

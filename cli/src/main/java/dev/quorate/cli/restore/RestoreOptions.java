@@ -1,10 +1,9 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
-import dev.quorate.app.backup.SnapshotFileService;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.EtcdVersionOption;
@@ -207,7 +206,7 @@ final class RestoreOptions {
 
     /// Opens the repository of the cluster, or a temporary one for `--from-file`.
     Source open(
-            AppContext app,
+            Services services,
             ClusterOption cluster,
             Optional<StoreAddress> store,
             IdentityOption identity,
@@ -215,12 +214,12 @@ final class RestoreOptions {
             Terminal terminal)
             throws IOException, InterruptedException {
         if (target.fromFile != null) {
-            var staged = new SnapshotFileService(app).stage(target.fromFile, terminal);
-            return new Source(new RestoreService(app, staged.scope()), staged::close);
+            var staged = services.snapshotFiles().stage(target.fromFile, terminal);
+            return new Source(services.restores(staged.scope()), staged::close);
         }
         var identities = identity.identities();
-        var scope = trust.open(app, cluster.name, store).withIdentities(identities);
-        return new Source(new RestoreService(app, scope), scope::close);
+        var scope = trust.open(services.app(), cluster.name, store).withIdentities(identities);
+        return new Source(services.restores(scope), scope::close);
     }
 
     private RestoreRequest.Destination destination(CommandLine commandLine) {

@@ -55,7 +55,7 @@ public final class RestorePlanCommand extends BaseCommand {
         var terminal = terminal();
         try (var source =
                 restore.open(
-                        app(),
+                        services(),
                         option,
                         store.address(spec.commandLine()),
                         identity,

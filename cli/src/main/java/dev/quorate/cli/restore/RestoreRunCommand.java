@@ -3,7 +3,6 @@ package dev.quorate.cli.restore;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.restore.ManualRestore;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
@@ -85,8 +84,8 @@ public final class RestoreRunCommand extends BaseCommand {
         refuseManualRestore(target);
         try (var cluster = app().open(flow.option.required());
                 var service =
-                        flow.service(
-                                app(),
+                        flow.planner(
+                                services(),
                                 cluster,
                                 restore.specFile(),
                                 caller(),
@@ -120,7 +119,7 @@ public final class RestoreRunCommand extends BaseCommand {
         var terminal = terminal();
         try (var source =
                 restore.open(
-                        app(),
+                        services(),
                         flow.option,
                         store.address(spec.commandLine()),
                         flow.identity,
@@ -159,9 +158,7 @@ public final class RestoreRunCommand extends BaseCommand {
     /// predecessor.
     private void backUp(String name, Terminal terminal) throws IOException, InterruptedException {
         try (var scope = BackupScope.openForWriting(app(), name, Optional.empty())) {
-            var _ =
-                    new BackupService(app(), scope)
-                            .create(caller(), Duration.ofMinutes(1), terminal);
+            var _ = services().backups(scope).create(caller(), Duration.ofMinutes(1), terminal);
         } catch (OperatorException failed) {
             terminal.note("warning: the restored cluster has no backup yet: " + failed.problem());
             terminal.next("quorate backup now -c " + name);

@@ -27,11 +27,16 @@ public final class RestoreUndoCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         try (var cluster = app().open(flow.option.required());
-                var service =
-                        flow.service(
-                                app(), cluster, null, caller(), terminal, spec.commandLine())) {
+                var planner =
+                        flow.planner(
+                                services(),
+                                cluster,
+                                null,
+                                caller(),
+                                terminal,
+                                spec.commandLine())) {
 
-            return flow.execute(service, service.planUndo(), false, terminal);
+            return flow.execute(planner, planner.planUndo(), false, terminal);
         }
     }
 }

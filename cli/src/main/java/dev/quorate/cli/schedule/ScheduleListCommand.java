@@ -3,7 +3,7 @@ package dev.quorate.cli.schedule;
 import dev.quorate.Text;
 import dev.quorate.app.jobs.ScheduleInfo;
 import dev.quorate.app.jobs.ScheduleService;
-import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -47,7 +47,8 @@ public final class ScheduleListCommand extends BaseCommand {
             throw usageError("--runs must not be negative");
         }
         var listing =
-                new ScheduleService(app())
+                services()
+                        .schedules()
                         .list(
                                 option.name,
                                 output.format.document() && runs == 0

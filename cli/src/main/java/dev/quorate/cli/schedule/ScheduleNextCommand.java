@@ -1,7 +1,6 @@
 package dev.quorate.cli.schedule;
 
 import dev.quorate.Text;
-import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -48,7 +47,7 @@ public final class ScheduleNextCommand extends BaseCommand {
         if (count < 1 || count > COUNT_MAX) {
             throw usageError("--count must be between 1 and " + COUNT_MAX);
         }
-        var runs = new ScheduleService(app()).next(option.name, name, count);
+        var runs = services().schedules().next(option.name, name, count);
         var table = new Table("TIME", "LOCAL TIME", "SCHEDULE");
         runs.items().forEach(run -> table.row(Text.time(run.at()), run.local(), run.name()));
         terminal()

@@ -40,7 +40,7 @@ public final class SchedulePauseCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        var paused = new ScheduleService(app()).pause(option.required(), name, reason, caller());
+        var paused = services().schedules().pause(option.required(), name, reason, caller());
         terminal().print(paused, output.format, this::print);
         return ExitCode.DONE;
     }

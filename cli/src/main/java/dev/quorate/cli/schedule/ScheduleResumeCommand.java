@@ -30,7 +30,7 @@ public final class ScheduleResumeCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        var resumed = new ScheduleService(app()).resume(option.required(), name);
+        var resumed = services().schedules().resume(option.required(), name);
         terminal().print(resumed, output.format, this::print);
         return ExitCode.DONE;
     }

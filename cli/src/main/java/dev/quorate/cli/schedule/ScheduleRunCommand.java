@@ -36,7 +36,8 @@ public final class ScheduleRunCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var result =
-                new ScheduleService(app())
+                services()
+                        .schedules()
                         .run(option.required(), name, caller(), waiting.lockTimeout(), terminal());
         terminal().print(result, output.format, this::print);
         return result.run().succeeded() ? ExitCode.DONE : ExitCode.WARNINGS;

@@ -1,6 +1,5 @@
 package dev.quorate.cli.snapshot;
 
-import dev.quorate.app.backup.SnapshotFileService;
 import dev.quorate.cli.backup.ContentView;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ContentOptions;
@@ -37,8 +36,7 @@ public final class SnapshotShowCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         summary.validate(spec.commandLine());
         var terminal = terminal();
-        var details =
-                new SnapshotFileService(app()).show(file, summary.depth, summary.top, terminal);
+        var details = services().snapshotFiles().show(file, summary.depth, summary.top, terminal);
         terminal.print(
                 details,
                 output.format,

@@ -1,6 +1,5 @@
 package dev.quorate.cli.snapshot;
 
-import dev.quorate.app.backup.SnapshotFileService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 
@@ -33,7 +32,7 @@ public final class SnapshotVerifyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var verified = new SnapshotFileService(app()).verify(file, terminal);
+        var verified = services().snapshotFiles().verify(file, terminal);
         terminal.print(
                 verified, output.format, _ -> SnapshotView.lines(verified).forEach(terminal::data));
         return SnapshotView.warn(verified, terminal);

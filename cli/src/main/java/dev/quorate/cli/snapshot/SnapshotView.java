@@ -3,8 +3,8 @@ package dev.quorate.cli.snapshot;
 import static dev.quorate.cli.backup.BackupView.field;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.SnapshotFileService;
-import dev.quorate.app.backup.SnapshotFileService.Verified;
+import dev.quorate.app.snapshot.SnapshotFileService;
+import dev.quorate.app.snapshot.SnapshotFileService.Verified;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
 

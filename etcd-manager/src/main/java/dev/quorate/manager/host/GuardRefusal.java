@@ -117,4 +117,8 @@ public enum GuardRefusal {
                     "install util-linux (setsid, flock) and coreutils (sha256sum, sync)";
         };
     }
+
+    public ErrorCode code() {
+        return code;
+    }
 }

@@ -236,7 +236,7 @@ final class ReplacementRun implements AutoCloseable {
         run((context, target, program) -> replace(request, context.state(), target, program));
     }
 
-    /// Makes the calls of `InPlaceService`, whose other work is to read real backups.
+    /// Makes the calls of `InPlacePlanner`, whose other work is to read real backups.
     private void replace(
             Request request, ClusterState state, DataTarget target, SimulatedProcess program)
             throws IOException, InterruptedException {

@@ -8,7 +8,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.access.Credentials.Credential;
 import dev.quorate.app.access.Credentials.Issued;
 import dev.quorate.app.access.Credentials.Kind;
-import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;

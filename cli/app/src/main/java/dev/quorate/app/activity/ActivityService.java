@@ -3,6 +3,9 @@ package dev.quorate.app.activity;
 import dev.quorate.ErrorCode;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.inventory.RecoveryTimeline;
+import dev.quorate.app.inventory.StoreListing;
+import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
 
@@ -13,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 
 /// Answers queries about the history of clusters. Only the two restore plans wait for the backup
 /// store; all other methods read local files. An unknown cluster causes an `OperatorException`.
@@ -22,6 +26,7 @@ public final class ActivityService {
     private static final int BUCKETS_MAX = 2000;
 
     private final AppContext app;
+    private final Function<BackupScope, RestoreService> restores;
     private final AgeIdentities identities;
     private final Map<String, KeyAnalyzer> analyzers = new ConcurrentHashMap<>();
     private final Semaphore downloads = new Semaphore(1);
@@ -30,7 +35,11 @@ public final class ActivityService {
     private final Semaphore plans = new Semaphore(2);
 
     /// @param identities decrypt backups for key sizes and deleted prefixes
-    public ActivityService(AppContext app, AgeIdentities identities) {
+    public ActivityService(
+            AppContext app,
+            Function<BackupScope, RestoreService> restores,
+            AgeIdentities identities) {
+        this.restores = restores;
         this.app = app;
         this.identities = identities;
     }
@@ -105,7 +114,8 @@ public final class ActivityService {
                             .formatted(cluster));
         }
         try (var scope = BackupScope.openConfigured(app.stateDirectory(), app.open(cluster))) {
-            return planning.with(new RecoveryPlanner(app, scope.withIdentities(identities)));
+            return planning.with(
+                    new RecoveryPlanner(restores.apply(scope.withIdentities(identities))));
         } finally {
             plans.release();
         }

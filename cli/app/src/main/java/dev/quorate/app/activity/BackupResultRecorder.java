@@ -1,6 +1,7 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.state.StateStamp;

@@ -1,6 +1,7 @@
 package dev.quorate.app.activity;
 
-import dev.quorate.app.activity.RecoveryTimeline.Drill;
+import dev.quorate.app.inventory.RecoveryTimeline.Drill;
+import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;

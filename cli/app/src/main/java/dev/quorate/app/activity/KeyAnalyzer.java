@@ -106,7 +106,7 @@ final class KeyAnalyzer {
         try (var scope =
                 BackupScope.openForReading(app, name, Optional.empty())
                         .withIdentities(identities)) {
-            var backups = new BackupService(app, scope);
+            var backups = new BackupService(app.clock(), scope);
             var contents =
                     backups.contents(
                             backups.find(newest.id()), 0, LARGEST_KEYS, ProgressListener.NONE);

@@ -3,7 +3,6 @@ package dev.quorate.app.activity;
 import static dev.quorate.app.ProgressListener.NONE;
 
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.activity.RecoveryPlan.Command;
 import dev.quorate.app.backup.BackupScope;
@@ -43,7 +42,7 @@ final class RecoveryPlanner {
     /// Limits how much of the archive one request reads on each side of a spike.
     private static final int SPIKE_MINUTES_MAX = 30;
 
-    private final AppContext app;
+    private final RestoreService service;
     private final BackupScope scope;
     private final Cluster cluster;
     private final String identity;
@@ -52,9 +51,9 @@ final class RecoveryPlanner {
     private List<DeletionBurst> deletions = List.of();
     private Optional<KubeDeletionService.Incidents> kubernetes = Optional.empty();
 
-    RecoveryPlanner(AppContext app, BackupScope scope) throws IOException {
-        this.app = app;
-        this.scope = scope;
+    RecoveryPlanner(RestoreService service) throws IOException {
+        this.service = service;
+        this.scope = service.scope();
         this.cluster = scope.cluster().orElseThrow();
         this.identity = cluster.spec().backup().recipients().isEmpty() ? "" : " --identity FILE";
     }
@@ -265,7 +264,6 @@ final class RecoveryPlanner {
     }
 
     private RecoveryPlan plan(RestoreTarget target) throws IOException, InterruptedException {
-        var service = new RestoreService(app, scope);
         return switch (service.outline(target)) {
             case RestorePreview.Unreachable unreachable -> {
                 var nearest = unreachable.nearest();

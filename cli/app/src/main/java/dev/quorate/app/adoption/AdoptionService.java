@@ -13,9 +13,9 @@ import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.cluster.SpecLoader;
-import dev.quorate.app.doctor.ServerCheck;
-import dev.quorate.app.doctor.Servers;
-import dev.quorate.app.restore.ExternalBinaries;
+import dev.quorate.app.host.ExternalBinaries;
+import dev.quorate.app.host.ServerCheck;
+import dev.quorate.app.host.Servers;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -362,7 +362,8 @@ public record AdoptionService(AppContext app) {
         }
         try (var scope = BackupScope.openForWriting(app, spec.name(), Optional.empty())) {
             var created =
-                    new BackupService(app, scope).create(caller, BACKUP_LOCK_TIMEOUT, progress);
+                    new BackupService(app.clock(), scope)
+                            .create(caller, BACKUP_LOCK_TIMEOUT, progress);
             created.warnings().forEach(warning -> progress.note("warning: " + warning));
             created.caveats().forEach(warning -> progress.note("warning: " + warning));
             var key = scope.trustedKey().orElseThrow();

@@ -2,7 +2,6 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -13,11 +12,12 @@ import dev.quorate.manager.observe.ClusterView;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
 /// Compares the archive in the store with the cluster's current revision.
-public record ArchiveService(AppContext app, BackupScope scope) {
+public record ArchiveService(InstantSource clock, BackupScope scope) {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
     /// The state of the archive.
@@ -72,7 +72,7 @@ public record ArchiveService(AppContext app, BackupScope scope) {
     public Status status() throws IOException, InterruptedException {
         // The archive is read before the cluster, so a lower cluster revision means a rollback.
         var log = scope.log().catalog();
-        var now = app.clock().instant();
+        var now = clock.instant();
         var archiver = Optional.<Archiver>empty();
         var view = Optional.<ClusterView>empty();
         var spool = new SpoolState(0, 0);

@@ -48,7 +48,7 @@ public record BackupContents(
             long version,
             Optional<String> lease) {}
 
-    static BackupContents of(SnapshotContents contents) {
+    public static BackupContents of(SnapshotContents contents) {
         var state = contents.state();
         var auth = contents.auth();
         return new BackupContents(

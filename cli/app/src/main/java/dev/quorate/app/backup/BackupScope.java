@@ -260,7 +260,7 @@ public record BackupScope(
     }
 
     /// Returns the cluster, after checking that the repository does not belong to another one.
-    Cluster requireOwnership() throws IOException {
+    public Cluster requireOwnership() throws IOException {
         var owner = cluster.orElseThrow();
         repository.requireOwner(owner.record().uid(), owner.pki().signer().verifyingKey());
         return owner;

@@ -29,12 +29,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /// Creates, lists, inspects, exports and holds the backups of one cluster.
-public record BackupService(AppContext app, BackupScope scope) {
+public record BackupService(InstantSource clock, BackupScope scope) {
     static final String READING = "Reading the backup catalog";
 
     /// The backups in a store, oldest first.
@@ -77,7 +78,7 @@ public record BackupService(AppContext app, BackupScope scope) {
                                     cluster,
                                     scope.repository(),
                                     BuildVersion.read(),
-                                    app.clock(),
+                                    clock,
                                     transfer)
                             .run(lock, scope.address());
             var signature = new SignatureStatus.Signed(scope.trustedKey().orElseThrow());
@@ -96,7 +97,7 @@ public record BackupService(AppContext app, BackupScope scope) {
         return scope.catalog().latest(scope.trustedKey().orElseThrow());
     }
 
-    static void warnOfPlaintextUpload(BackupScope scope, ProgressListener progress)
+    public static void warnOfPlaintextUpload(BackupScope scope, ProgressListener progress)
             throws IOException {
         if (scope.cluster().orElseThrow().spec().backup().recipients().isEmpty()
                 && scope.address() instanceof StoreAddress.S3 s3

@@ -1,5 +1,6 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.FencedStore;
@@ -76,5 +77,18 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     @Override
     public void close() {
         store.close();
+    }
+
+    /// Tells the user if a new cluster does not use the default backup store because an earlier
+    /// cluster of the same name left backups there.
+    public static void noteLocation(
+            StateDirectory state, Cluster cluster, ProgressListener progress) throws IOException {
+        if (cluster.spec().backup().store().orElse(null) instanceof StoreAddress.Directory(var path)
+                && path.startsWith(state.root())
+                && !path.equals(state.store())) {
+            progress.note(
+                    "note:  backups of an earlier cluster \"%s\" exist; new backups go to %s"
+                            .formatted(cluster.name(), path));
+        }
     }
 }

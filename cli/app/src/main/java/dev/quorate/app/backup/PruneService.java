@@ -2,7 +2,6 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.retention.PrunePlan;
@@ -16,10 +15,11 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 
 /// Removes the backups and archive segments that the retention policy no longer requires.
-public record PruneService(AppContext app, BackupScope scope) {
+public record PruneService(InstantSource clock, BackupScope scope) {
     /// A planned prune.
     ///
     /// @param lost revisions that the spec's retention policy covers but the plan removes
@@ -91,9 +91,7 @@ public record PruneService(AppContext app, BackupScope scope) {
         try (var _ = progress.task(BackupService.READING)) {
             var plan = pruner(policy).plan();
             return new Plan(
-                    plan,
-                    policy,
-                    Revisions.of(plan.lostWithinWindow(configured, app.clock().instant())));
+                    plan, policy, Revisions.of(plan.lostWithinWindow(configured, clock.instant())));
         }
     }
 
@@ -120,6 +118,6 @@ public record PruneService(AppContext app, BackupScope scope) {
 
     private Pruner pruner(RetentionPolicy policy) throws IOException {
         var signer = scope.cluster().orElseThrow().pki().signer();
-        return new Pruner(scope.repository(), scope.log(), signer, policy, app.clock());
+        return new Pruner(scope.repository(), scope.log(), signer, policy, clock);
     }
 }

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.Backup;
@@ -21,13 +20,14 @@ import dev.quorate.certs.SigningKey;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Reads backups and archive segments back from the store and verifies them.
-public record VerifyService(AppContext app, BackupScope scope) {
+public record VerifyService(InstantSource clock, BackupScope scope) {
     /// The result of a verification.
     ///
     /// @param items the backups that were checked, then all other objects that have a problem
@@ -130,7 +130,7 @@ public record VerifyService(AppContext app, BackupScope scope) {
                 scope.repository(),
                 scope.log(),
                 trusted,
-                new VerifyOptions(signer, BuildVersion.read(), app.clock(), () -> {}),
+                new VerifyOptions(signer, BuildVersion.read(), clock, () -> {}),
                 cluster.isPresent()
                         ? RepositoryCheck.LocalState.of(
                                 cluster.get().state(), scope.highWatermark())

@@ -12,10 +12,11 @@ import dev.quorate.manager.plan.model.Intent;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 
 /// Plans the commands of a CA rotation. [ChangeService] applies the plans.
-public record CaRotationService(AppContext app) {
+public record CaRotationService(ChangeService changes, InstantSource clock) {
     /// A planned command.
     ///
     /// @param outage whether a CA is outside its validity, so that the cluster is down until the
@@ -32,7 +33,7 @@ public record CaRotationService(AppContext app) {
         var rotation = cluster.pki().rotation();
         rotation.requireAllowed(first, cluster.name());
         var phase = rotation.phase();
-        var outage = rotation.causesOutage(app.clock().instant());
+        var outage = rotation.causesOutage(clock.instant());
         // An interrupted command may have stopped a member itself, and rollback must work while one
         // is down.
         if (!outage
@@ -46,7 +47,7 @@ public record CaRotationService(AppContext app) {
                         ? List.<String>of()
                         : rotation.clientsOf(first == Phase.SWITCHING);
         return new Plan(
-                new ChangeService(app).plan(cluster, new Intent.RotateCa(first, outage), command),
+                changes.plan(cluster, new Intent.RotateCa(first, outage), command),
                 outage,
                 broken,
                 rotation.bundle());

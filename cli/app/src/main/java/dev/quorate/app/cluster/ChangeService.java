@@ -146,7 +146,7 @@ public record ChangeService(AppContext app) {
             throws IOException, InterruptedException {
         plan.requireAllowed();
         if (plan.intent() instanceof Intent.Rollout rollout) {
-            return new RolloutService(app).apply(plan, rollout, timeouts, caller, progress);
+            return new RolloutRun(app, this).apply(plan, rollout, timeouts, caller, progress);
         }
         var request =
                 new Cluster.Request(
@@ -197,7 +197,7 @@ public record ChangeService(AppContext app) {
                                         progress.steps());
             } catch (OperatorException failure) {
                 if (intent instanceof Intent.Rollout rollout) {
-                    throw RolloutService.failed(cluster, rollout, current, failure);
+                    throw RolloutRun.failed(cluster, rollout, current, failure);
                 }
                 throw desired.equals(current) ? failure : withSpecUpdated(failure, cluster, intent);
             }

@@ -10,6 +10,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.OperationLock;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
@@ -31,7 +32,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Creates a cluster, or resumes a creation that was interrupted.
-public record ClusterCreator(AppContext app) {
+public record ClusterCreator(AppContext app, ChangeService changes) {
 
     /// Describes the cluster to create, either by a spec file or by a number of local members.
     ///
@@ -110,10 +111,8 @@ public record ClusterCreator(AppContext app) {
                             caller.user(),
                             timeouts.operation());
             var spec = cluster.spec();
-            var result =
-                    new ChangeService(app)
-                            .run(cluster, request, spec, spec, timeouts.lock(), progress);
-            new ClusterService(app).noteBackupLocation(cluster, progress);
+            var result = changes.run(cluster, request, spec, spec, timeouts.lock(), progress);
+            ClusterStore.noteLocation(app.stateDirectory(), cluster, progress);
             return result;
         }
     }

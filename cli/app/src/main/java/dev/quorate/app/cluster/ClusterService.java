@@ -15,7 +15,6 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +29,7 @@ import java.util.stream.Collectors;
 
 /// Plans changes to a whole cluster and answers questions about it. [ChangeService] applies the
 /// plans.
-public record ClusterService(AppContext app) {
+public record ClusterService(AppContext app, ChangeService changes, RolloutService rollouts) {
 
     /// The name of the safety check that keeps a destroy from leaving members on unreachable hosts.
     public static final String UNREACHABLE_HOSTS = "unreachable-hosts";
@@ -55,8 +54,7 @@ public record ClusterService(AppContext app) {
                         : new SpecLoader(app, progress).readChange(file, cluster);
         var command = "cluster apply -c " + cluster.name();
         var plan =
-                new ChangeService(app)
-                        .plan(cluster, new Intent.Reconcile(), desired.withEscrow(escrow), command);
+                changes.plan(cluster, new Intent.Reconcile(), desired.withEscrow(escrow), command);
         var doubtful =
                 plan.preview().steps().stream()
                                 .anyMatch(next -> next.step() instanceof PlanStep.RemoveMember)
@@ -75,12 +73,9 @@ public record ClusterService(AppContext app) {
                         plan.unfinishedDestroy());
             }
         }
-        return new RolloutService(app)
-                .withFlags(
-                        plan,
-                        file == null
-                                ? command
-                                : command + " -f " + ShellText.quoted(file.toString()));
+        return rollouts.withFlags(
+                plan,
+                file == null ? command : command + " -f " + ShellText.quoted(file.toString()));
     }
 
     /// Plans changing the number of voters. A local cluster gets more hosts if it needs them.
@@ -90,12 +85,11 @@ public record ClusterService(AppContext app) {
         var desired =
                 LocalHostAllocator.withRoomFor(app, cluster.spec(), view, voters)
                         .withMembers(voters);
-        return new ChangeService(app)
-                .plan(
-                        cluster,
-                        new Intent.Reconcile(),
-                        desired,
-                        "cluster scale %d -c %s".formatted(voters, cluster.name()));
+        return changes.plan(
+                cluster,
+                new Intent.Reconcile(),
+                desired,
+                "cluster scale %d -c %s".formatted(voters, cluster.name()));
     }
 
     /// Plans a leadership transfer.
@@ -117,8 +111,7 @@ public record ClusterService(AppContext app) {
         var command =
                 "cluster leader move %s-c %s"
                         .formatted(member == null ? "" : member + " ", cluster.name());
-        return new ChangeService(app)
-                .plan(cluster, new Intent.MoveLeader(leader.member().id(), target), command);
+        return changes.plan(cluster, new Intent.MoveLeader(leader.member().id(), target), command);
     }
 
     /// Plans stopping all members and quarantining their data. Unreachable servers without a member
@@ -150,7 +143,7 @@ public record ClusterService(AppContext app) {
                                                         UNREACHABLE_HOSTS,
                                                         ShellText.quoted(reason)))
                                 .orElse("");
-        return new ChangeService(app).plan(cluster, new Intent.Destroy(skipped), command);
+        return changes.plan(cluster, new Intent.Destroy(skipped), command);
     }
 
     /// Returns the members that run with other flags than the plan's spec sets, unless the plan
@@ -207,18 +200,5 @@ public record ClusterService(AppContext app) {
             throws IOException, InterruptedException {
         var parent = binaries(cluster, progress).etcdctl().getParent();
         return parent == null ? Path.of(".") : parent;
-    }
-
-    /// Tells the user if a new cluster does not use the default backup store because an earlier
-    /// cluster of the same name left backups there.
-    public void noteBackupLocation(Cluster cluster, ProgressListener progress) throws IOException {
-        var state = app.stateDirectory();
-        if (cluster.spec().backup().store().orElse(null) instanceof StoreAddress.Directory(var path)
-                && path.startsWith(state.root())
-                && !path.equals(state.store())) {
-            progress.note(
-                    "note:  backups of an earlier cluster \"%s\" exist; new backups go to %s"
-                            .formatted(cluster.name(), path));
-        }
     }
 }

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 ///
 /// A `member` parameter is a member's name or ID. Where no quorum is needed, it may also be a host
 /// name.
-public record MemberService(AppContext app) {
+public record MemberService(AppContext app, ChangeService changes) {
 
     /// The name of the safety check that keeps a stop or restart from losing quorum.
     public static final String QUORUM_MARGIN = "quorum-margin";
@@ -69,7 +69,7 @@ public record MemberService(AppContext app) {
                                                 " --override %s --reason '%s'"
                                                         .formatted(QUORUM_MARGIN, reason))
                                         .orElse(""));
-        return new ChangeService(app).plan(cluster, intent, command);
+        return changes.plan(cluster, intent, command);
     }
 
     private static List<String> hosts(Cluster cluster, List<String> members)
@@ -97,8 +97,8 @@ public record MemberService(AppContext app) {
                             + " to add another member");
         }
         var desired = interrupted.isPresent() ? cluster.spec() : withOneMoreVoter(cluster, host);
-        return new ChangeService(app)
-                .plan(cluster, new Intent.Reconcile(Optional.ofNullable(host)), desired, command);
+        return changes.plan(
+                cluster, new Intent.Reconcile(Optional.ofNullable(host)), desired, command);
     }
 
     /// Finds an earlier run of the same command whose end the user has not seen. The spec, and
@@ -144,18 +144,16 @@ public record MemberService(AppContext app) {
         var learner =
                 MemberHosts.member(
                         cluster.observe(AppContext.PROBE_TIMEOUT), member, cluster.name());
-        return new ChangeService(app)
-                .plan(
-                        cluster,
-                        new Intent.Promote(learner.member().id()),
-                        "member promote %s -c %s".formatted(member, cluster.name()));
+        return changes.plan(
+                cluster,
+                new Intent.Promote(learner.member().id()),
+                "member promote %s -c %s".formatted(member, cluster.name()));
     }
 
     /// Plans removing a member. An interrupted removal of the same member resumes, even if the
     /// member has already left the member list.
     public ChangePlan planRemove(Cluster cluster, String member)
             throws IOException, InterruptedException {
-        var changes = new ChangeService(app);
         var command = "member remove %s -c %s".formatted(member, cluster.name());
         if (openIntent(cluster) instanceof Intent.Remove interrupted
                 && cluster.names(interrupted.target()).contains(member)) {
@@ -180,7 +178,6 @@ public record MemberService(AppContext app) {
     /// @param host for the new member; null for the old member's host or a free one
     public ChangePlan planReplace(Cluster cluster, String member, @Nullable String host)
             throws IOException, InterruptedException {
-        var changes = new ChangeService(app);
         var onto = Optional.ofNullable(host);
         var command = replaceCommand(cluster, member, onto);
         if (openIntent(cluster) instanceof Intent.Replace interrupted

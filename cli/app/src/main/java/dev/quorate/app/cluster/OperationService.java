@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Reads the history of clusters and plans resuming interrupted operations.
-public record OperationService(AppContext app) {
+public record OperationService(AppContext app, ChangeService changes) {
 
     /// Operations of all clusters, oldest first.
     ///
@@ -132,7 +132,7 @@ public record OperationService(AppContext app) {
                     Intent.RotateCa _,
                     Intent.Defragment _,
                     Intent.MoveLeader _ ->
-                    new ChangeService(app).plan(cluster, operation.intent(), operation.command());
+                    changes.plan(cluster, operation.intent(), operation.command());
         };
     }
 

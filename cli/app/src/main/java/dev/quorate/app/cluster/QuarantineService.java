@@ -2,7 +2,6 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.QuarantinedData;
@@ -16,13 +15,14 @@ import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /// Lists and deletes quarantined member data.
-public record QuarantineService(AppContext app) {
+public record QuarantineService(InstantSource clock) {
 
     /// Missing data is usually noticed within this time.
     private static final Duration RECENT = Duration.ofDays(1);
@@ -80,7 +80,7 @@ public record QuarantineService(AppContext app) {
 
     /// Returns whether the data was quarantined less than a day ago.
     public boolean isRecent(PurgePlan plan) throws IOException {
-        var cutoff = app.clock().instant().minus(RECENT);
+        var cutoff = clock.instant().minus(RECENT);
         return plan.cluster().hosts().listQuarantined(plan.host()).stream()
                 .anyMatch(data -> data.name().equals(plan.name()) && data.when().isAfter(cutoff));
     }

@@ -1,16 +1,9 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.Caller;
-import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.BackupService;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
@@ -19,11 +12,9 @@ import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.PlanPreview;
-import dev.quorate.manager.plan.RestoreSuggestion;
 import dev.quorate.manager.plan.UpgradePath;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Rollout;
 import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.plan.model.PlanStep;
@@ -48,7 +39,7 @@ import java.util.stream.Stream;
 /// A new version is stored in the spec first, so that status can tell that an upgrade is
 /// unfinished. New flags are stored last, so that the daemon never starts a member with untested
 /// flags.
-public record RolloutService(AppContext app) {
+public record RolloutService(AppContext app, ChangeService changes) {
     /// Room for two WAL segments. A member that falls behind also receives a copy of the database.
     private static final long FREE_BYTES_MIN = 128L << 20;
 
@@ -108,7 +99,7 @@ public record RolloutService(AppContext app) {
         if (refusal.isPresent()) {
             return refused(cluster, intent, spec, command, refusal.get());
         }
-        var plan = new ChangeService(app).plan(cluster, intent, spec.withVersion(target), command);
+        var plan = changes.plan(cluster, intent, spec.withVersion(target), command);
         // Starting a member first skips the checks and the backup, which only an interrupted
         // upgrade has already done.
         var resumes =
@@ -239,7 +230,7 @@ public record RolloutService(AppContext app) {
         return Optional.empty();
     }
 
-    private static List<HostView> memberHosts(ClusterView view) {
+    static List<HostView> memberHosts(ClusterView view) {
         return view.voters().stream()
                 .flatMap(voter -> voter.host().stream())
                 .filter(HostView::reachable)
@@ -297,7 +288,7 @@ public record RolloutService(AppContext app) {
         if (mixed.isPresent()) {
             return refused(cluster, intent, apply.current(), command, mixed.get());
         }
-        var plan = new ChangeService(app).plan(cluster, intent, desired, command);
+        var plan = changes.plan(cluster, intent, desired, command);
         if (plan.preview().end() instanceof Refuse) {
             return plan;
         }
@@ -331,150 +322,5 @@ public record RolloutService(AppContext app) {
                                 && start.member().equals(member))
                 .flatMap(entry -> StepExecutor.startedWith(entry.evidence()).stream())
                 .reduce((_, later) -> later);
-    }
-
-    /// Carries out a plan whose intent is a rollout.
-    ChangeResult apply(
-            ChangePlan plan,
-            Rollout rollout,
-            Timeouts timeouts,
-            Caller caller,
-            ProgressListener progress)
-            throws IOException, InterruptedException {
-        var cluster = plan.cluster();
-        var steps = plan.preview().steps().stream().map(Proceed::step).toList();
-        // Nothing may delay the start of a member whose turn was interrupted.
-        if (rollout.upgrade()
-                && !steps.isEmpty()
-                && !(steps.getFirst() instanceof PlanStep.StartMember)) {
-            prepare(cluster, rollout, progress);
-            var auth = backUp(cluster, timeouts, caller, progress).auth();
-            // See "Upgrade etcd from 3.4 to 3.5" in etcd's manual: 3.5 changed the WAL entries of
-            // auth.
-            if (auth.enabled()
-                    && rollout.from().version().minor() == 4
-                    && rollout.to().version().minor() == 5) {
-                throw ErrorCode.UPGRADE_UNSUPPORTED.error(
-                        "etcd does not support an upgrade from 3.4 to 3.5 while authentication is"
-                                + " enabled",
-                        "No member was changed.",
-                        "quorate etcdctl -c %1$s -- auth disable\nquorate %2$s\nquorate etcdctl -c %1$s -- auth enable"
-                                .formatted(cluster.name(), plan.command()));
-            }
-        }
-        var changes = new ChangeService(app);
-        var request =
-                new Cluster.Request(rollout, plan.command(), caller.user(), timeouts.operation());
-        var result =
-                changes.run(
-                        cluster,
-                        request,
-                        plan.current(),
-                        plan.desired().withEtcd(plan.current().etcd()),
-                        timeouts.lock(),
-                        progress);
-        if (!rollout.upgrade()) {
-            var reconcile =
-                    new Cluster.Request(
-                            new Intent.Reconcile(),
-                            "cluster apply -c " + cluster.name(),
-                            caller.user(),
-                            timeouts.operation());
-            return result.followedBy(
-                    changes.run(
-                            cluster,
-                            reconcile,
-                            cluster.spec(),
-                            cluster.spec(),
-                            timeouts.lock(),
-                            progress));
-        }
-        if (!rollout.from().equals(rollout.to())) {
-            try {
-                // A restore uses the etcd version of its snapshot.
-                backUp(cluster, timeouts, caller, progress);
-            } catch (OperatorException | IOException failed) {
-                progress.note(
-                        "warning: there is no backup with the new version yet: "
-                                + Errors.toOperatorException(failed).problem());
-                progress.note("next:  quorate backup now -c " + cluster.name());
-            }
-        }
-        return result;
-    }
-
-    /// Installs both versions on every member's host, so that neither a turn nor a rollback depends
-    /// on a transfer.
-    private void prepare(Cluster cluster, Rollout rollout, ProgressListener progress)
-            throws IOException, InterruptedException {
-        var from = app.binaries(rollout.from().version(), progress);
-        var to = app.binaries(rollout.to().version(), progress);
-        from.verify();
-        to.verify();
-        var hosts = memberHosts(cluster.observe(AppContext.PROBE_TIMEOUT));
-        for (var host : hosts) {
-            try (var _ = progress.task("Preparing host " + host.name())) {
-                if (from.version().minor() == 5
-                        && to.version().minor() == 6
-                        && !"write-only-skip-check"
-                                .equals(rollout.to().etcd().flags().get("v2-deprecation"))) {
-                    var problem = cluster.hosts().checkV2Store(host.spec(), from);
-                    if (problem.isPresent()) {
-                        throw ErrorCode.UPGRADE_UNSUPPORTED.error(
-                                "etcd 3.6 cannot start with v2 data, and `etcdutl check v2store` failed on host %s: %s"
-                                        .formatted(host.name(), Text.printable(problem.get())),
-                                "No member was changed.",
-                                RestoreSuggestion.latest(cluster.spec())
-                                        + "  # a restore keeps only v3 data");
-                    }
-                }
-                cluster.hosts().install(host.spec(), from);
-                cluster.hosts().install(host.spec(), to);
-            }
-        }
-        progress.note(
-                "  ✔ Installed etcd %s on %s"
-                        .formatted(to.version(), Text.count(hosts.size(), "host")));
-    }
-
-    private Manifest backUp(
-            Cluster cluster, Timeouts timeouts, Caller caller, ProgressListener progress)
-            throws IOException, InterruptedException {
-        try (var scope = BackupScope.openForWriting(app, cluster.name(), Optional.empty())) {
-            var created =
-                    new BackupService(app, scope).create(caller, timeouts.operation(), progress);
-            created.warnings().forEach(warning -> progress.note("warning: " + warning));
-            progress.note("  ✔ Created and verified backup " + created.backup().id());
-            return created.backup().source().manifest();
-        }
-    }
-
-    /// Puts the stored spec back if the rollout was rolled back or never began. The caller holds
-    /// the lock.
-    ///
-    /// @param before the spec that was stored before the command
-    /// @return the error to report
-    static OperatorException failed(
-            Cluster cluster, Rollout rollout, ClusterSpec before, OperatorException failure)
-            throws IOException {
-        if (failure.code() == ErrorCode.ROLLOUT_REVERTED) {
-            cluster.write(rollout.from().applyTo(before));
-            var undo =
-                    rollout.upgrade()
-                            ? UpgradePath.command(cluster.name(), rollout.from().version())
-                            : "quorate cluster apply -c " + cluster.name();
-            return failure.code()
-                    .error(
-                            failure.problem(),
-                            "The previous spec is stored again. No further member was restarted.",
-                            "%s\n%s  # also rolls back members that were restarted earlier"
-                                    .formatted(failure.remedy(), undo))
-                    .as(Failure.FAILED);
-        }
-        if (failure.unchanged().equals("Nothing was changed.")
-                && failure.code() != ErrorCode.LOCK_LOST) {
-            cluster.write(before);
-        }
-        return failure;
     }
 }

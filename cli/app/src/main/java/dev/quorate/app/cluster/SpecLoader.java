@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.doctor.HostsCheck;
+import dev.quorate.app.host.HostsCheck;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.UpgradePath;

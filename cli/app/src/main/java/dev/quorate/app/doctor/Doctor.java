@@ -3,6 +3,9 @@ package dev.quorate.app.doctor;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
+import dev.quorate.app.host.CheckResult;
+import dev.quorate.app.host.CheckStatus;
+import dev.quorate.app.host.Thresholds;
 import dev.quorate.backup.format.CompressionLibrary;
 import dev.quorate.manager.spec.local.PortChooser;
 

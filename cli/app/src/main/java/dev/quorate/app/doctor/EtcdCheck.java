@@ -1,6 +1,8 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.host.CheckResult;
+import dev.quorate.app.host.CheckStatus;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.value.EtcdVersion;
 

@@ -5,13 +5,13 @@ import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
 /// Parses the open file limit from `/proc/PID/limits`.
-final class OpenFileLimit {
+public final class OpenFileLimit {
     private static final Pattern LINE = Pattern.compile("Max open files\\s+(\\d+|unlimited)\\s.*");
 
     private OpenFileLimit() {}
 
     /// Returns the soft limit, or empty if it is not listed.
-    static OptionalLong in(List<String> limits) {
+    public static OptionalLong in(List<String> limits) {
         return limits.stream()
                 .map(LINE::matcher)
                 .filter(line -> line.matches())

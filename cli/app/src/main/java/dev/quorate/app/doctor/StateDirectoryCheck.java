@@ -1,5 +1,11 @@
 package dev.quorate.app.doctor;
 
+import dev.quorate.app.host.CheckResult;
+import dev.quorate.app.host.CheckStatus;
+import dev.quorate.app.host.FsyncLatency;
+import dev.quorate.app.host.HostsCheck;
+import dev.quorate.app.host.Thresholds;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +30,7 @@ final class StateDirectoryCheck {
     }
 
     List<CheckResult> run() throws IOException {
-        var existing = nearest(stateRoot);
+        var existing = HostsCheck.nearest(stateRoot);
         var results = new ArrayList<CheckResult>();
         var writable = writable(existing);
         results.add(writable);
@@ -51,15 +57,6 @@ final class StateDirectoryCheck {
                             "writable",
                             "check the disk, or move QUORATE_HOME"));
         }
-    }
-
-    /// Returns the directory or its nearest existing parent.
-    static Path nearest(Path directory) {
-        var existing = directory;
-        while (!Files.exists(existing) && existing.getParent() != null) {
-            existing = existing.getParent();
-        }
-        return existing;
     }
 
     private CheckResult writable(Path existing) throws IOException {

@@ -3,6 +3,8 @@ package dev.quorate.app.doctor;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
+import dev.quorate.app.host.CheckResult;
+import dev.quorate.app.host.CheckStatus;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;

@@ -34,23 +34,30 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 
 /// Runs a scheduled drill: restores the latest revision into a one-member cluster, as `dr drill`
 /// does.
 ///
 /// Only one drill runs at a time across all clusters, because a drill needs a CPU and disk space
 /// for several copies of the database.
-final class DrillJob implements Job {
+public final class DrillJob implements Job {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final int MEMBERS = 1;
 
     private final AppContext app;
+    private final Function<BackupScope, DrillService> services;
     private final ClusterReconciler.Binaries binaries;
     private final AgeIdentities identities;
     private final Semaphore permit = new Semaphore(1);
 
     /// @param identities decrypt encrypted backups
-    DrillJob(AppContext app, ClusterReconciler.Binaries binaries, AgeIdentities identities) {
+    public DrillJob(
+            AppContext app,
+            Function<BackupScope, DrillService> services,
+            ClusterReconciler.Binaries binaries,
+            AgeIdentities identities) {
+        this.services = services;
         this.app = app;
         this.binaries = binaries;
         this.identities = identities;
@@ -173,7 +180,7 @@ final class DrillJob implements Job {
             }
             requireBackup(task.cluster());
             var clock = app.clock();
-            var drills = new DrillService(app, scope);
+            var drills = services.apply(scope);
             var plan = drills.plan(new RestoreTarget.Latest(), ProgressListener.NONE);
             task.begin().begin();
             var corruption = new ArrayList<OperatorException>();

@@ -2,32 +2,23 @@ package dev.quorate.app.jobs;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
-import dev.quorate.app.activity.StoreListing;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.certs.AutomaticRenewal;
+import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.capture.SnapshotBackup.Result;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.JobType;
-import dev.quorate.backup.status.RepositorySummary;
-import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.directory.StateDirectory;
-import dev.quorate.restore.RestoreRates;
-import dev.quorate.restore.plan.RestorableCatalog;
-import dev.quorate.restore.plan.RestoreChain;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
@@ -39,9 +30,7 @@ import java.util.stream.Collectors;
 
 /// Provides the scheduled jobs to the daemon and to `backup schedule run`.
 public final class Jobs {
-    private final AppContext app;
-    private final ClusterReconciler.Binaries binaries;
-    private final AgeIdentities identities;
+    private final DrillJob drill;
     private final StateDirectory stateDirectory;
     private final InstantSource clock;
 
@@ -49,26 +38,11 @@ public final class Jobs {
     /// memory.
     private final Semaphore scans = new Semaphore(4);
 
-    private Jobs(
-            AppContext app,
-            ClusterReconciler.Binaries binaries,
-            AgeIdentities identities,
-            StateDirectory stateDirectory) {
-        this.app = app;
-        this.binaries = binaries;
-        this.identities = identities;
+    /// @param drill the only job that receives age identities
+    public Jobs(StateDirectory stateDirectory, InstantSource clock, DrillJob drill) {
         this.stateDirectory = stateDirectory;
-        this.clock = app.clock();
-    }
-
-    /// Creates the jobs.
-    ///
-    /// @param binaries provides etcd for the scratch clusters of drills
-    /// @param identities decrypt backups for drills; no other job receives them
-    public static Jobs of(
-            AppContext app, ClusterReconciler.Binaries binaries, AgeIdentities identities)
-            throws IOException {
-        return new Jobs(app, binaries, identities, app.stateDirectory());
+        this.clock = clock;
+        this.drill = drill;
     }
 
     public DaemonJobs forDaemon() throws IOException {
@@ -91,7 +65,7 @@ public final class Jobs {
                 JobType.DEFRAG,
                 new DefragJob(clock),
                 JobType.DRILL,
-                new DrillJob(app, binaries, identities));
+                drill);
     }
 
     private Outcome snapshot(Task task) throws IOException, InterruptedException {
@@ -157,7 +131,7 @@ public final class Jobs {
                 .max(Comparator.comparing(Backup::id));
     }
 
-    /// Lists the store and saves a [RepositorySummary], a [StoreListing] and a [StoreInventory].
+    /// See [InventoryService#scan].
     ///
     /// @throws OperatorException if the store is unreachable
     public void scan(Cluster cluster) throws IOException, InterruptedException {
@@ -166,56 +140,9 @@ public final class Jobs {
             return;
         }
         try {
-            scanNow(stateDirectory, cluster, clock);
+            var _ = new InventoryService(stateDirectory, cluster, clock).scan();
         } finally {
             scans.release();
         }
-    }
-
-    /// Like [#scan], but does not wait for other scans.
-    public static StoreInventory scanNow(
-            StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
-            throws IOException {
-        var inventory = scanOnce(stateDirectory, cluster, clock);
-        if (inventory.loss().isPresent()) {
-            // A listing is not atomic, and may have overlapped with pruning.
-            inventory = scanOnce(stateDirectory, cluster, clock);
-        }
-        inventory.write(cluster.state());
-        return inventory;
-    }
-
-    private static StoreInventory scanOnce(
-            StateDirectory stateDirectory, Cluster cluster, InstantSource clock)
-            throws IOException {
-        var key = cluster.pki().signer().verifyingKey();
-        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
-            var baseline =
-                    StoreInventory.Baseline.read(cluster.state(), opened.address().identity());
-            // Take the time first: objects that are uploaded during the listing may be missing from
-            // it.
-            var listedAt = clock.instant();
-            var catalog = opened.repository().catalog();
-            var log = opened.log(cluster).catalog();
-            var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
-            var restore =
-                    chain.isPresent()
-                            ? estimateRestoreTime(
-                                    stateDirectory, chain.get(), opened, cluster.spec().members())
-                            : Optional.<Duration>empty();
-            RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
-                    .write(cluster.state());
-            StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
-            return baseline.compare(opened.store(), catalog, log, key, listedAt);
-        }
-    }
-
-    /// Estimates the restore time. Returns empty if there are no measurements to base it on.
-    private static Optional<Duration> estimateRestoreTime(
-            StateDirectory stateDirectory, RestoreChain chain, ClusterStore from, int members) {
-        var estimate =
-                RestoreRates.read(stateDirectory.root())
-                        .estimate(chain, from.address().toString(), members);
-        return estimate.firstGuess() ? Optional.empty() : Optional.of(estimate.phases().total());
     }
 }

@@ -8,7 +8,6 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
-import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.SchedulePause;
@@ -31,7 +30,12 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// Lists, pauses, resumes and runs the scheduled jobs of a cluster. No daemon is required.
-public record ScheduleService(AppContext app) {
+public record ScheduleService(AppContext app, JobSource jobs) {
+    /// Creates the jobs when one is run.
+    public interface JobSource {
+        Jobs create(ProgressListener progress) throws IOException;
+    }
+
     /// The default number of runs of each schedule in JSON.
     public static final int DOCUMENT_RUNS = 10;
 
@@ -138,7 +142,7 @@ public record ScheduleService(AppContext app) {
             throws IOException, InterruptedException {
         try (var cluster = app.open(clusterName)) {
             var type = find(cluster, name).kind();
-            var jobs = Jobs.of(app, version -> app.binaries(version, progress), AgeIdentities.NONE);
+            var jobs = this.jobs.create(progress);
             var job = Objects.requireNonNull(jobs.byType().get(type));
             var run =
                     new ScheduleRunner(cluster, type, job, caller.user(), app.clock())

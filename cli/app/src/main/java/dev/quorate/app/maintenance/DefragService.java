@@ -15,10 +15,11 @@ import dev.quorate.manager.plan.model.Intent;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Optional;
 
 /// Plans defragmentation on request, including the recovery from a full quota.
-public record DefragService(AppContext app) {
+public record DefragService(ChangeService changes, InstantSource clock) {
     /// The longest wait for a running archiver to upload the latest writes.
     private static final Duration ARCHIVE_WAIT = Duration.ofSeconds(30);
 
@@ -44,7 +45,7 @@ public record DefragService(AppContext app) {
                 "cluster defrag -c "
                         + cluster.name()
                         + compact.map(wanted -> wanted ? " --compact" : " --no-compact").orElse("");
-        return new ChangeService(app).plan(cluster, intent, command);
+        return changes.plan(cluster, intent, command);
     }
 
     /// Returns the highest revision that can be compacted without causing a gap in the archive, or
@@ -66,8 +67,7 @@ public record DefragService(AppContext app) {
                     () ->
                             archived(cluster, clusterId) >= revision
                                     || ArchiverHeartbeat.read(cluster.state())
-                                            .filter(archiver ->
-                                                    archiver.running(app.clock().instant()))
+                                            .filter(archiver -> archiver.running(clock.instant()))
                                             .isEmpty());
         }
         var archived = archived(cluster, clusterId);

@@ -28,7 +28,7 @@ import java.util.concurrent.FutureTask;
 
 /// Runs load tests. All keys of a test have one lease, so etcd deletes them even if the test is
 /// killed.
-public record LoadTestService(AppContext app) {
+public record LoadTestService(ChangeService changes) {
     /// The database growth per put: the value, its key and the unused part of its page.
     private static final int PUT_BYTES = 2 * Workload.VALUE_BYTES;
 
@@ -174,7 +174,6 @@ public record LoadTestService(AppContext app) {
             Cluster cluster, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         var leader = stoppableLeader(cluster, cluster.observe(AppContext.PROBE_TIMEOUT));
-        var changes = new ChangeService(app);
         var restart = new Intent.Restart(List.of(leader.host().orElseThrow().name()), true);
         // Waiting for another operation would make the quorum check stale.
         changes.apply(

@@ -7,9 +7,8 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.cluster.ChangeService;
-import dev.quorate.app.cluster.RolloutService;
-import dev.quorate.app.recovery.InPlaceService.Options;
-import dev.quorate.app.restore.ExternalBinaries;
+import dev.quorate.app.host.ExternalBinaries;
+import dev.quorate.app.recovery.InPlacePlanner.Options;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.manager.control.CertificateValidity;
@@ -48,7 +47,7 @@ import java.util.stream.Collectors;
 /// @param spec the spec of the new members, apart from the version
 /// @param version the etcd version that the members last ran
 record InPlaceCluster(
-        AppContext app,
+        InPlaceService service,
         Cluster handle,
         Options options,
         ProgressListener progress,
@@ -61,11 +60,12 @@ record InPlaceCluster(
     private static final Logger LOG = LoggerFactory.getLogger(InPlaceCluster.class);
 
     static InPlaceCluster open(
-            AppContext app, Cluster cluster, Options options, ProgressListener progress)
+            InPlaceService service, Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
+        var app = service.app();
         app.stateDirectory().sharing().requireStoppable(cluster.spec());
         var found = cluster.record();
-        new ChangeService(app).awaitReady(cluster, options.timeouts().lock(), progress);
+        service.changes().awaitReady(cluster, options.timeouts().lock(), progress);
         var stored = cluster.spec();
         var view = observe(cluster);
         var spec = new Relocation(app, cluster, view, progress).spec(options.specFile());
@@ -97,7 +97,7 @@ record InPlaceCluster(
             refuseIf(IncompleteLifecycle.of(cluster));
         }
         return new InPlaceCluster(
-                app,
+                service,
                 cluster,
                 options,
                 progress,
@@ -130,6 +130,10 @@ record InPlaceCluster(
             LOG.debug("cannot read the lineages", failed);
             return Set.of();
         }
+    }
+
+    AppContext app() {
+        return service.app();
     }
 
     boolean restoring() {
@@ -200,8 +204,8 @@ record InPlaceCluster(
         var incarnation =
                 Incarnations.after(
                         record.incarnation(),
-                        app.clusters().incarnation(handle.name()),
-                        app.clock().instant());
+                        app().clusters().incarnation(handle.name()),
+                        app().clock().instant());
         try {
             return target.plan(incarnation, restored);
         } catch (OperatorException refused) {
@@ -224,7 +228,7 @@ record InPlaceCluster(
             notes.add(
                     "etcd %s cannot read this backup, so the cluster and its spec are changed to etcd %s."
                             .formatted(version, restored));
-            var flags = new RolloutService(app).removedFlags(spec, restored, progress);
+            var flags = service.rollouts().removedFlags(spec, restored, progress);
             refuseIf(
                     flags.map(removed ->
                             new Refuse(
@@ -251,8 +255,8 @@ record InPlaceCluster(
 
     EtcdBinaries binaries(EtcdVersion wanted) throws IOException, InterruptedException {
         return handle.isExternal()
-                ? new ExternalBinaries(app, handle)
-                        .of(wanted, exact -> app.binaries(exact, progress))
-                : app.binaries(wanted, progress);
+                ? new ExternalBinaries(app(), handle)
+                        .of(wanted, exact -> app().binaries(exact, progress))
+                : app().binaries(wanted, progress);
     }
 }

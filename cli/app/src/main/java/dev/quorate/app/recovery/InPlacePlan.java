@@ -31,4 +31,4 @@ public record InPlacePlan(
         List<String> steps,
         List<String> notes,
         Optional<RestorePreview.Reachable> restore,
-        @JsonIgnore Optional<InPlaceService.Work> work) {}
+        @JsonIgnore Optional<InPlacePlanner.Work> work) {}

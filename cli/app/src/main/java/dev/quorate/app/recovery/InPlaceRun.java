@@ -6,8 +6,8 @@ import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.jobs.Jobs;
-import dev.quorate.app.recovery.InPlaceService.Work;
+import dev.quorate.app.inventory.InventoryService;
+import dev.quorate.app.recovery.InPlacePlanner.Work;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.observe.ClusterView;
@@ -151,11 +151,10 @@ record InPlaceRun(InPlaceCluster cluster) {
         var view = cluster.observe();
         dropLostHosts(view);
         try {
-            Jobs.of(
-                            cluster.app(),
-                            each -> cluster.app().binaries(each, progress),
-                            cluster.options().identities())
-                    .scan(handle);
+            var _ =
+                    new InventoryService(
+                                    cluster.app().stateDirectory(), handle, cluster.app().clock())
+                            .scan();
         } catch (OperatorException | IOException failed) {
             progress.note(
                     "warning: status shows the old recovery window until the daemon can list the"
@@ -230,7 +229,7 @@ record InPlaceRun(InPlaceCluster cluster) {
         try (var scope =
                 BackupScope.openForWriting(
                         cluster.app(), cluster.handle().name(), Optional.empty())) {
-            return Optional.of(action.run(new BackupService(cluster.app(), scope)));
+            return Optional.of(action.run(new BackupService(cluster.app().clock(), scope)));
         } catch (ClosedByInterruptException interrupted) {
             throw interrupted;
         } catch (OperatorException | IOException failed) {

@@ -7,7 +7,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.EscrowService;
-import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.StatusService;
@@ -40,7 +40,11 @@ import java.util.Optional;
 ///
 /// @param trusted the fingerprints of the clusters' signing keys
 public record ManagerRecovery(
-        AppContext app, StoreAddress address, AgeIdentities identities, List<String> trusted) {
+        AppContext app,
+        StatusService statuses,
+        StoreAddress address,
+        AgeIdentities identities,
+        List<String> trusted) {
     /// Marks a state that this service has not completed, so that a rerun may continue it.
     private static final String INCOMPLETE = "recovering";
 
@@ -228,10 +232,9 @@ public record ManagerRecovery(
                         "the spec names the store as it is now; set another backup.store before you"
                                 + " start the daemon");
             } else {
-                Jobs.scanNow(directory, cluster, app.clock());
+                new InventoryService(directory, cluster, app.clock()).scan();
             }
-            var service = new StatusService(app);
-            var seen = service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
+            var seen = statuses.status(cluster.name(), AppContext.PROBE_TIMEOUT);
             var differences = new EscrowDifferences(cluster, seen);
             warnings.addAll(differences.warnings(candidate.later()));
             var aligned = differences.alignedSpec();
@@ -243,7 +246,7 @@ public record ManagerRecovery(
             if (address.time().isEmpty()) {
                 new EscrowService(directory, app.clock()).updateAll(progress);
             }
-            return service.status(cluster.name(), AppContext.PROBE_TIMEOUT);
+            return statuses.status(cluster.name(), AppContext.PROBE_TIMEOUT);
         }
     }
 

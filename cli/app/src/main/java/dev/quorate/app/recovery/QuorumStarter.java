@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tries to regain quorum by starting the members whose data is intact, which loses nothing.
-public record QuorumStarter(AppContext app, Cluster cluster, ProgressListener progress) {
+public record QuorumStarter(
+        ChangeService changes, MemberService members, Cluster cluster, ProgressListener progress) {
     /// Several election timeouts, so that an election is not mistaken for lost quorum.
     private static final Duration ELECTION = Duration.ofSeconds(10);
 
@@ -33,20 +34,16 @@ public record QuorumStarter(AppContext app, Cluster cluster, ProgressListener pr
         if (hasQuorum(cluster.observe(AppContext.PROBE_TIMEOUT))) {
             return List.of();
         }
-        return new MemberService(app)
-                        .plan(
-                                cluster,
-                                MemberService.ProcessAction.START,
-                                List.of(),
-                                Optional.empty())
-                        .preview()
-                        .steps()
-                        .stream()
-                        .flatMap(next ->
-                                next.step() instanceof StartMember start
-                                        ? Optional.of(start.member()).stream()
-                                        : Optional.<String>empty().stream())
-                        .toList();
+        return this.members
+                .plan(cluster, MemberService.ProcessAction.START, List.of(), Optional.empty())
+                .preview()
+                .steps()
+                .stream()
+                .flatMap(next ->
+                        next.step() instanceof StartMember start
+                                ? Optional.of(start.member()).stream()
+                                : Optional.<String>empty().stream())
+                .toList();
     }
 
     /// Returns a result if starting members has restored quorum.
@@ -57,14 +54,12 @@ public record QuorumStarter(AppContext app, Cluster cluster, ProgressListener pr
         if (!members.isEmpty()) {
             try {
                 var plan =
-                        new MemberService(app)
-                                .plan(
-                                        cluster,
-                                        MemberService.ProcessAction.START,
-                                        members,
-                                        Optional.empty());
-                result =
-                        Optional.of(new ChangeService(app).apply(plan, timeouts, caller, progress));
+                        this.members.plan(
+                                cluster,
+                                MemberService.ProcessAction.START,
+                                members,
+                                Optional.empty());
+                result = Optional.of(changes.apply(plan, timeouts, caller, progress));
             } catch (OperatorException failed) {
                 if (failed.failure() == Failure.BUSY || failed.failure() == Failure.INTERRUPTED) {
                     throw failed;

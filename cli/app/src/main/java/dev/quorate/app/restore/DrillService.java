@@ -5,6 +5,7 @@ import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.host.ExternalBinaries;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.catalog.Manifest;

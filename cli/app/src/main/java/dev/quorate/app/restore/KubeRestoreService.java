@@ -3,7 +3,6 @@ package dev.quorate.app.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.UnlockedOperation;
@@ -23,11 +22,16 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
 /// Re-creates deleted Kubernetes objects from the backups, through an API server.
-public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecoder decoder) {
+public record KubeRestoreService(
+        InstantSource clock,
+        BackupScope scope,
+        KeyRestoreService keyRestores,
+        ObjectDecoder decoder) {
     /// The planned or actual outcome of a restore.
     ///
     /// @param sameCluster whether the server is known to belong to the cluster that was backed up
@@ -90,8 +94,7 @@ public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecode
             var wanted = target.isPresent() ? target.get() : beforeDeletion(selection, progress);
 
             try (var keys =
-                    new KeyRestoreService(app, scope)
-                            .select(wanted, KeyScope.all(), Optional.of(decoder), progress)) {
+                    keyRestores.select(wanted, KeyScope.all(), Optional.of(decoder), progress)) {
                 var contents = selection.read(keys.keys(), decoder);
                 if (contents.entries().isEmpty()) {
                     throw notFound(
@@ -146,13 +149,13 @@ public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecode
                             Type.INTENT,
                             "create " + Text.count(plan.result().count(Action.CREATE), "object"),
                             "at " + plan.config().server(),
-                            app.clock().instant());
+                            clock.instant());
                     var result = create(plan, progress);
                     journal.unplanned(
                             Type.DONE,
                             "create " + Text.count(result.count(Action.CREATED), "object"),
                             result.others(),
-                            app.clock().instant());
+                            clock.instant());
                     return result;
                 });
     }
@@ -173,7 +176,7 @@ public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecode
                                 plan.point().lineage(),
                                 plan.point().revision(),
                                 ShellText.arguments(options));
-        return new UnlockedOperation(scope.cluster().orElseThrow(), command, app.clock());
+        return new UnlockedOperation(scope.cluster().orElseThrow(), command, clock);
     }
 
     private Result create(Plan plan, ProgressListener progress)
@@ -193,7 +196,7 @@ public record KubeRestoreService(AppContext app, BackupScope scope, ObjectDecode
         try (var transfer = progress.transfer()) {
             var key =
                     new ObjectDeletionSearch(scope.history(transfer), decoder)
-                            .deletedKey(selection, app.clock().instant());
+                            .deletedKey(selection, clock.instant());
             return new RestoreTarget.BeforeDelete(
                     key.orElseThrow(() ->
                             notFound(

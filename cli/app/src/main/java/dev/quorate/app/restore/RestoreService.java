@@ -6,9 +6,9 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.OperationLock;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.cluster.ClusterService;
-import dev.quorate.app.doctor.ServerCheck;
-import dev.quorate.app.doctor.Servers;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.host.ServerCheck;
+import dev.quorate.app.host.Servers;
 import dev.quorate.app.restore.RestorePlanner.Unfinished;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.app.restore.RestoreRequest.ToFile;
@@ -264,7 +264,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
                         planned.preview().members(),
                         report.phases());
             }
-            new ClusterService(app).noteBackupLocation(cluster, progress);
+            ClusterStore.noteLocation(app.stateDirectory(), cluster, progress);
             return RestoreResult.of(report);
         }
     }

@@ -2,7 +2,6 @@ package dev.quorate.app.status;
 
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
-import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.EndpointsHook;

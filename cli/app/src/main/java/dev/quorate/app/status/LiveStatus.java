@@ -18,7 +18,7 @@ import java.util.Optional;
 
 /// Reports the status of clusters from the daemon's last probes and the state directory. It
 /// contacts no member and no backup store.
-public record LiveStatus(AppContext app, Probes probes) {
+public record LiveStatus(AppContext app, StatusService statuses, Probes probes) {
     /// The daemon probes every few seconds, unless its loop hangs or fails.
     private static final Duration MAX_PROBE_AGE = Duration.ofMinutes(1);
 
@@ -108,12 +108,11 @@ public record LiveStatus(AppContext app, Probes probes) {
             }
             var view = probe.get().view();
             var status =
-                    new StatusService(app)
-                            .status(
-                                    cluster,
-                                    view,
-                                    probe.get().certificates(),
-                                    cluster.state().appliedIndexes());
+                    statuses.status(
+                            cluster,
+                            view,
+                            probe.get().certificates(),
+                            cluster.state().appliedIndexes());
             return new Entry(name, Optional.of(status), Optional.of(view.at()), problem);
         }
     }

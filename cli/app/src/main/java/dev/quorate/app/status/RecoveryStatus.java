@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.Text;
 import dev.quorate.app.status.Condition.Type;
-import dev.quorate.app.systemd.ServiceStatus;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;

@@ -12,6 +12,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
+import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.ExternalCommand;

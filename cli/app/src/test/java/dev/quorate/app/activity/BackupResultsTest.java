@@ -2,8 +2,10 @@ package dev.quorate.app.activity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.activity.RecoveryTimeline.Coverage;
-import dev.quorate.app.activity.RecoveryTimeline.Snapshot;
+import dev.quorate.app.inventory.RecoveryTimeline;
+import dev.quorate.app.inventory.RecoveryTimeline.Coverage;
+import dev.quorate.app.inventory.RecoveryTimeline.Snapshot;
+import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;

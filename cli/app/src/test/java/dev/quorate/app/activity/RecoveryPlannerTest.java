@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.app.TestState;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.backup.DeletionBurst;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 
 import org.junit.jupiter.api.Test;
@@ -84,7 +85,7 @@ class RecoveryPlannerTest {
     void refusesAThirdPlanUntilAnotherHasEnded(@TempDir Path home) throws Exception {
         var state = new TestState(home);
         state.register("dev");
-        var activity = new ActivityService(state.app(), AgeIdentities.NONE);
+        var activity = new Services(state.app()).activity(AgeIdentities.NONE);
         var plan =
                 new RecoveryPlan(
                         Optional.empty(), Optional.empty(), List.of(), List.of(), List.of());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.OperatorException;
 import dev.quorate.app.TestState;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence;
@@ -86,7 +87,7 @@ public class DrillServiceTest {
             Files.move(app.stateDirectory().store(), directory.resolve("away"));
 
             assertThatThrownBy(() ->
-                            new DrillService(app, scope).save(drill(100, 9, Optional.empty())))
+                            new Services(app).drills(scope).save(drill(100, 9, Optional.empty())))
                     .isInstanceOf(OperatorException.class);
 
             assertThat(LatestDrill.read(cluster.state())).map(LatestDrill::revision).contains(100L);

@@ -4,7 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.automation.RemoteProbes.Result;
 import dev.quorate.app.status.LiveStatus;
-import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;

@@ -4,7 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
-import dev.quorate.app.activity.RecoveryTimeline;
+import dev.quorate.app.inventory.RecoveryTimeline;
 import dev.quorate.web.pages.Frame.Link;
 import dev.quorate.web.pages.Lane.Box;
 import dev.quorate.web.pages.Lane.Point;

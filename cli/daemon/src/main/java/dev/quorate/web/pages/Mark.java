@@ -1,7 +1,7 @@
 package dev.quorate.web.pages;
 
 import dev.quorate.app.activity.BackupDay;
-import dev.quorate.app.activity.RecoveryTimeline;
+import dev.quorate.app.inventory.RecoveryTimeline;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.MemberStatus;
 

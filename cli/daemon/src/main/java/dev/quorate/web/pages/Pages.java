@@ -4,8 +4,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
-import dev.quorate.app.activity.RecoveryTimeline;
 import dev.quorate.app.cluster.OperationService;
+import dev.quorate.app.inventory.RecoveryTimeline;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.web.Handler;
 import dev.quorate.web.Request;
@@ -32,7 +32,10 @@ import java.util.stream.Stream;
 /// Serves the dashboard. Pages read only local files. A restore plan reads the backup store, so the
 /// browser loads it separately and only once.
 public record Pages(
-        LiveStatus live, ActivityService activity, SlowResultCache<List<OverviewRow>> overviewRows)
+        LiveStatus live,
+        ActivityService activity,
+        OperationService operations,
+        SlowResultCache<List<OverviewRow>> overviewRows)
         implements Handler {
     private static final TemplateEngine TEMPLATES =
             TemplateEngine.createPrecompiled(
@@ -41,8 +44,8 @@ public record Pages(
                     Pages.class.getClassLoader(),
                     Pages.class.getPackageName());
 
-    public Pages(LiveStatus live, ActivityService activity) {
-        this(live, activity, new SlowResultCache<>(live.app().clock()));
+    public Pages(LiveStatus live, ActivityService activity, OperationService operations) {
+        this(live, activity, operations, new SlowResultCache<>(live.app().clock()));
     }
 
     @Override
@@ -103,7 +106,7 @@ public record Pages(
     private Response cluster(LiveStatus.Entry entry, Request request) throws IOException {
         var chart = chart(entry, activity.timeline(entry.name()), request);
         try (var cluster = live.app().open(entry.name())) {
-            var history = new OperationService(live.app()).history(cluster).reversed();
+            var history = operations.history(cluster).reversed();
             var frame = frame(entry, "Cluster", "?" + chart.range().query());
             return render(
                     200,

@@ -10,15 +10,14 @@ import static dev.quorate.web.pages.SampleRecords.writes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.TestState;
-import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.RecoveryPlan;
-import dev.quorate.app.activity.RecoveryTimeline;
 import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.inventory.RecoveryTimeline;
 import dev.quorate.app.status.ClusterSummary;
 import dev.quorate.app.status.Condition.Type;
-import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.state.ClusterRecord;
@@ -350,7 +349,7 @@ class PagesTest {
         var files = app.stateDirectory().cluster("dev").orElseThrow();
         files.write(files.record().in(state));
 
-        assertThat(new LiveStatus(app, new Metrics("1", app.clock())).summaries())
+        assertThat(new Services(app).liveStatus(new Metrics("1", app.clock())).summaries())
                 .extracting(ClusterSummary::health)
                 .containsExactly(shown);
     }
@@ -358,8 +357,9 @@ class PagesTest {
     private Pages pages() {
         var app = new TestState(home).app();
         return new Pages(
-                new LiveStatus(app, new Metrics("1", app.clock())),
-                new ActivityService(app, AgeIdentities.NONE));
+                new Services(app).liveStatus(new Metrics("1", app.clock())),
+                new Services(app).activity(AgeIdentities.NONE),
+                new Services(app).operations());
     }
 
     private static String render(String template, Map<String, Object> parameters) {

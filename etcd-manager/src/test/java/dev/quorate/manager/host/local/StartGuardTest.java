@@ -7,6 +7,7 @@ import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.manager.host.GuardRefusal;
 import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.IdentityRecord.State;
@@ -65,7 +66,7 @@ class StartGuardTest {
         assertThat(Await.until(FakeMember.TIMEOUT, () -> !member.isRunning())).isTrue();
         assertThat(member.paths.member()).doesNotExist();
 
-        assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.DATA_LOST);
+        assertRefused(member.launchSpec(State.PERMITTED), GuardRefusal.DATA_LOST);
     }
 
     @ParameterizedTest
@@ -74,7 +75,7 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(state));
         Files.createDirectories(member.paths.dataDir());
 
-        var refused = assertRefused(member.launchSpec(state), ErrorCode.DATA_LOST);
+        var refused = assertRefused(member.launchSpec(state), GuardRefusal.DATA_LOST);
 
         assertThat(refused.failure()).isEqualTo(Failure.REFUSED);
         assertThat(refused.getMessage()).contains("prod-h1", member.paths.dataDir().toString());
@@ -86,7 +87,7 @@ class StartGuardTest {
     void refusesMemberWhoseVolumeIsMissing() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
 
-        assertRefused(member.launchSpec(State.JOINED), ErrorCode.DATA_LOST);
+        assertRefused(member.launchSpec(State.JOINED), GuardRefusal.DATA_LOST);
 
         assertThat(member.paths.dataDir()).doesNotExist();
     }
@@ -97,7 +98,7 @@ class StartGuardTest {
         Files.createDirectories(member.paths.member().resolve("wal"));
         Files.writeString(member.paths.member().resolve("wal/0.tmp"), "");
 
-        assertRefused(member.launchSpec(State.JOINED), ErrorCode.DATA_LOST);
+        assertRefused(member.launchSpec(State.JOINED), GuardRefusal.DATA_LOST);
     }
 
     @ParameterizedTest
@@ -118,7 +119,7 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
         member.writeData();
 
-        assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.DATA_PRESENT);
+        assertRefused(member.launchSpec(State.PERMITTED), GuardRefusal.DATA_PRESENT);
 
         assertRecordIs(State.PERMITTED);
     }
@@ -128,7 +129,7 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(State.PLACED));
         Files.createDirectories(member.paths.dataDir());
 
-        assertRefused(member.launchSpec(State.PLACED), ErrorCode.DATA_LOST);
+        assertRefused(member.launchSpec(State.PLACED), GuardRefusal.DATA_NOT_PLACED);
 
         assertRecordIs(State.PLACED);
     }
@@ -137,7 +138,7 @@ class StartGuardTest {
     void refusesWithoutRecord() throws Exception {
         member.writeData();
 
-        assertRefused(member.launchSpec(State.JOINED), ErrorCode.RECORD_MISMATCH);
+        assertRefused(member.launchSpec(State.JOINED), GuardRefusal.RECORD_MISSING);
     }
 
     @Test
@@ -153,7 +154,7 @@ class StartGuardTest {
                         with("manager-1", "uid-1", "c1-7f3a", "prod-h1", new MemberId(7)))) {
             IdentityFile.write(member.paths.identityRecord(), others);
 
-            assertRefused(member.launchSpec(ours, FakeMember.SERVE), ErrorCode.RECORD_MISMATCH);
+            assertRefused(member.launchSpec(ours, FakeMember.SERVE), GuardRefusal.RECORD_MISMATCH);
         }
     }
 
@@ -168,7 +169,7 @@ class StartGuardTest {
                         with("manager-1", "uid-1", "c1-7f3a", "prod.h1", FakeMember.ID),
                         FakeMember.SERVE);
 
-        assertRefused(order, ErrorCode.RECORD_MISMATCH);
+        assertRefused(order, GuardRefusal.RECORD_MISMATCH);
     }
 
     @Test
@@ -184,7 +185,7 @@ class StartGuardTest {
                         good.replace("  \"writtenAt\"", "  \"state\": \"PERMITTED\",\n  \"x\""))) {
             Files.writeString(member.paths.identityRecord(), bad);
 
-            assertRefused(member.launchSpec(State.JOINED), ErrorCode.RECORD_MISMATCH);
+            assertRefused(member.launchSpec(State.JOINED), GuardRefusal.RECORD_UNREADABLE);
         }
     }
 
@@ -194,7 +195,7 @@ class StartGuardTest {
         var order = member.launchSpec(State.PERMITTED);
         Files.writeString(member.binary, "another");
 
-        var refused = assertRefused(order, ErrorCode.DIGEST_MISMATCH);
+        var refused = assertRefused(order, GuardRefusal.DIGEST_MISMATCH);
 
         assertThat(refused.getMessage())
                 .contains(order.binarySha256(), FakeMember.sha256(member.binary));
@@ -206,12 +207,12 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
         Files.write(member.binary, new byte[] {0x7f, 'E', 'L', 'F', 0, 0, 0});
 
-        assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.BINARY_UNUSABLE);
+        assertRefused(member.launchSpec(State.PERMITTED), GuardRefusal.BINARY_UNUSABLE);
         Files.setPosixFilePermissions(member.binary, PosixFilePermissions.fromString("rw-------"));
-        assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.BINARY_UNUSABLE);
+        assertRefused(member.launchSpec(State.PERMITTED), GuardRefusal.BINARY_UNUSABLE);
         var order = member.launchSpec(State.PERMITTED);
         Files.delete(member.binary);
-        assertRefused(order, ErrorCode.BINARY_UNUSABLE);
+        assertRefused(order, GuardRefusal.BINARY_UNUSABLE);
 
         assertRecordIs(State.PERMITTED);
     }
@@ -325,13 +326,14 @@ class StartGuardTest {
                 .isTrue();
     }
 
-    private OperatorException assertRefused(LaunchSpec order, ErrorCode code) throws IOException {
+    private OperatorException assertRefused(LaunchSpec order, GuardRefusal reason)
+            throws IOException {
         var refused =
                 catchThrowableOfType(
                         OperatorException.class, () -> member.local.start(member.host, order));
-        assertThat(refused).as("a refusal with %s", code).isNotNull();
-        assertThat(refused.code()).isEqualTo(code);
-        assertThat(refused.getMessage()).contains(code + ": ");
+        assertThat(refused).as("a refusal with %s", reason).isNotNull();
+        assertThat(refused.code()).isEqualTo(reason.code());
+        assertThat(refused.getMessage()).contains(reason + ": ");
         assertThat(member.isRunning()).isFalse();
         return refused;
     }

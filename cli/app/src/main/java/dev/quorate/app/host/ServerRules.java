@@ -1,7 +1,7 @@
-package dev.quorate.app.doctor;
+package dev.quorate.app.host;
 
-import static dev.quorate.app.doctor.CheckStatus.FAILED;
-import static dev.quorate.app.doctor.CheckStatus.WARNING;
+import static dev.quorate.app.host.CheckStatus.FAILED;
+import static dev.quorate.app.host.CheckStatus.WARNING;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;

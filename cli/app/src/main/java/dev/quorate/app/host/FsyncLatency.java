@@ -1,4 +1,4 @@
-package dev.quorate.app.doctor;
+package dev.quorate.app.host;
 
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /// The time that a disk takes to make a small write durable. Every etcd write waits for this.
-record FsyncLatency(Duration median, Duration p99) {
+public record FsyncLatency(Duration median, Duration p99) {
     private static final int WRITES = 50;
 
     /// The approximate size that a small put adds to the WAL.
@@ -21,7 +21,7 @@ record FsyncLatency(Duration median, Duration p99) {
     /// Appends and syncs as etcd does with its WAL, then deletes the file.
     ///
     /// @param file a path that does not exist
-    static FsyncLatency measure(Path file) throws IOException {
+    public static FsyncLatency measure(Path file) throws IOException {
         var nanos = new long[WRITES];
         try (var log = FileChannel.open(file, CREATE_NEW, WRITE, DELETE_ON_CLOSE)) {
             // etcd preallocates its WAL, so a sync does not have to update the file size.

@@ -1,4 +1,4 @@
-package dev.quorate.app.doctor;
+package dev.quorate.app.host;
 
 import dev.quorate.Text;
 
@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 
 /// Compares measurements with their warning and failure thresholds.
-final class Thresholds {
+public final class Thresholds {
     static final int JAVA_FEATURE = 25;
 
     private static final long GIB = 1L << 30;
@@ -35,7 +35,7 @@ final class Thresholds {
 
     private Thresholds() {}
 
-    static CheckResult java(int feature, String version) {
+    public static CheckResult java(int feature, String version) {
         var limit = String.valueOf(JAVA_FEATURE);
         return feature >= JAVA_FEATURE
                 ? CheckResult.ok("java", version, limit)
@@ -47,7 +47,7 @@ final class Thresholds {
                         "install JDK 25, set QUORATE_JDK");
     }
 
-    static CheckResult space(long bytes) {
+    public static CheckResult space(long bytes) {
         var value = Text.size(bytes) + " free";
         var limit = "%s (min %s)".formatted(Text.size(SPACE_RECOMMENDED), Text.size(SPACE_MIN));
         if (bytes >= SPACE_RECOMMENDED) {
@@ -61,7 +61,7 @@ final class Thresholds {
                 "free up space, or move QUORATE_HOME");
     }
 
-    static CheckResult fileSystem(String type) {
+    public static CheckResult fileSystem(String type) {
         var limit = "local, durable";
         if (List.of("tmpfs", "ramfs").contains(type)) {
             return new CheckResult(
@@ -86,7 +86,7 @@ final class Thresholds {
         return type.startsWith("nfs") || List.of("cifs", "smb3", "fuse.sshfs").contains(type);
     }
 
-    static CheckResult sync(FsyncLatency times) {
+    public static CheckResult sync(FsyncLatency times) {
         var value = "p50 %s, p99 %s".formatted(millis(times.median()), millis(times.p99()));
         var limit = "p99 10ms (max 100ms)";
         if (times.p99().compareTo(SYNC_RECOMMENDED) <= 0) {
@@ -100,7 +100,7 @@ final class Thresholds {
                 "use a faster or less busy disk");
     }
 
-    static CheckResult openFiles(long soft) {
+    public static CheckResult openFiles(long soft) {
         var value = soft == Long.MAX_VALUE ? "unlimited" : Long.toString(soft);
         var limit = "%d (min %d)".formatted(FILES_RECOMMENDED, FILES_MIN);
         if (soft >= FILES_RECOMMENDED) {
@@ -117,7 +117,7 @@ final class Thresholds {
     /// Checks the clock.
     ///
     /// @param skew the modification time of a new file minus the system time
-    static CheckResult clock(Instant now, Duration skew) {
+    public static CheckResult clock(Instant now, Duration skew) {
         var value =
                 "%s, disk skew %+dms".formatted(now.toString().substring(0, 10), skew.toMillis());
         var limit = "skew within 2s";
@@ -135,7 +135,7 @@ final class Thresholds {
                         "run NTP here and on the file server");
     }
 
-    static CheckResult programs(List<String> required, List<String> missing) {
+    public static CheckResult programs(List<String> required, List<String> missing) {
         var limit = "in PATH";
         return missing.isEmpty()
                 ? CheckResult.ok("programs", required.size() + "/" + required.size(), limit)

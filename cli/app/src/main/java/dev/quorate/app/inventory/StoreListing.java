@@ -1,10 +1,10 @@
-package dev.quorate.app.activity;
+package dev.quorate.app.inventory;
 
-import dev.quorate.app.activity.RecoveryTimeline.Coverage;
-import dev.quorate.app.activity.RecoveryTimeline.Drill;
-import dev.quorate.app.activity.RecoveryTimeline.Gap;
-import dev.quorate.app.activity.RecoveryTimeline.Lineage;
-import dev.quorate.app.activity.RecoveryTimeline.Snapshot;
+import dev.quorate.app.inventory.RecoveryTimeline.Coverage;
+import dev.quorate.app.inventory.RecoveryTimeline.Drill;
+import dev.quorate.app.inventory.RecoveryTimeline.Gap;
+import dev.quorate.app.inventory.RecoveryTimeline.Lineage;
+import dev.quorate.app.inventory.RecoveryTimeline.Snapshot;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
@@ -100,7 +100,7 @@ public record StoreListing(
         return one.isAfter(other) ? one : other;
     }
 
-    RecoveryTimeline timeline(RecoveryStatus recovery, List<Drill> drills) {
+    public RecoveryTimeline timeline(RecoveryStatus recovery, List<Drill> drills) {
         var current = coverage.stream().map(range -> extend(range, recovery)).toList();
         var lineages = new LinkedHashMap<String, Lineage>();
         current.forEach(range ->
@@ -135,8 +135,8 @@ public record StoreListing(
         file(state).createDirectory().writeWithoutSync(this);
     }
 
-    static RecordFile<StoreListing> file(StoredClusterState state) {
+    public static RecordFile<StoreListing> file(StoredClusterState state) {
         return new RecordFile<>(
-                MinuteFile.directory(state).resolve("store.json"), StoreListing.class);
+                state.directory().resolve("activity/store.json"), StoreListing.class);
     }
 }

@@ -1,4 +1,4 @@
-package dev.quorate.app.doctor;
+package dev.quorate.app.host;
 
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.yaml.SpecProblem;
@@ -70,9 +70,18 @@ public record HostsCheck(Path file, Function<Path, String> fileSystem) {
 
     private static String typeUnder(Path directory) {
         try {
-            return Files.getFileStore(StateDirectoryCheck.nearest(directory)).type();
+            return Files.getFileStore(nearest(directory)).type();
         } catch (IOException _) {
             return "";
         }
+    }
+
+    /// Returns the directory or its nearest existing parent.
+    public static Path nearest(Path directory) {
+        var existing = directory;
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
+        }
+        return existing;
     }
 }

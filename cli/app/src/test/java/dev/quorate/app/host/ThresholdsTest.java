@@ -1,6 +1,8 @@
-package dev.quorate.app.doctor;
+package dev.quorate.app.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.doctor.OpenFileLimit;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,4 +1,4 @@
-package dev.quorate.app.doctor;
+package dev.quorate.app.host;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;

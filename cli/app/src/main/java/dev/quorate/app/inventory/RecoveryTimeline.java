@@ -1,4 +1,4 @@
-package dev.quorate.app.activity;
+package dev.quorate.app.inventory;
 
 import java.time.Duration;
 import java.time.Instant;

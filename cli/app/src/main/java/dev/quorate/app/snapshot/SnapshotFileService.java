@@ -1,4 +1,4 @@
-package dev.quorate.app.backup;
+package dev.quorate.app.snapshot;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
@@ -7,6 +7,10 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.backup.BackupInfo;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.rescue.RescueService;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;

@@ -1,4 +1,4 @@
-package dev.quorate.app.systemd;
+package dev.quorate.app.status;
 
 import dev.quorate.Text;
 
@@ -42,12 +42,12 @@ public record ServiceStatus(String text) {
     /// Returns whether this is a failure that has lasted long enough to be reported. A new daemon
     /// may have to start the members first. A timeout gets longer, because a JVM that starts on a
     /// busy machine causes it too.
-    boolean isConfirmedAfter(Duration lasted) {
+    public boolean isConfirmedAfter(Duration lasted) {
         return isFailing() && lasted.toSeconds() >= (text.contains("timed out") ? 90 : 15);
     }
 
     /// Returns the text without its first word.
-    String detail() {
+    public String detail() {
         return text.substring(text.indexOf(' ') + 1);
     }
 }

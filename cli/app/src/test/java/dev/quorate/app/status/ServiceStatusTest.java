@@ -1,4 +1,4 @@
-package dev.quorate.app.systemd;
+package dev.quorate.app.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

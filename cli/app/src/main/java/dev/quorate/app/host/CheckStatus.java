@@ -1,4 +1,4 @@
-package dev.quorate.app.doctor;
+package dev.quorate.app.host;
 
 import java.util.Collection;
 import java.util.Comparator;

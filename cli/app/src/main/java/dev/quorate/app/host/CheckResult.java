@@ -1,4 +1,4 @@
-package dev.quorate.app.doctor;
+package dev.quorate.app.host;
 
 /// The result of one check of a machine.
 ///
@@ -7,7 +7,7 @@ package dev.quorate.app.doctor;
 /// @param remedy the fix; empty if the check passed
 public record CheckResult(
         String check, CheckStatus verdict, String value, String limit, String remedy) {
-    static CheckResult ok(String check, String value, String limit) {
+    public static CheckResult ok(String check, String value, String limit) {
         return new CheckResult(check, CheckStatus.OK, value, limit, "");
     }
 

@@ -1,0 +1,95 @@
+package dev.quorate.app.inventory;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.restore.RestoreRates;
+import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestoreChain;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/// Lists the backup store of a cluster, and finds the objects that were deleted outside Quorate.
+public record InventoryService(
+        StateDirectory stateDirectory, Cluster cluster, InstantSource clock) {
+    /// Lists the store and saves a [RepositorySummary], a [StoreListing] and a [StoreInventory].
+    ///
+    /// @throws OperatorException if the store is unreachable
+    public StoreInventory scan() throws IOException {
+        var inventory = scanOnce();
+        if (inventory.loss().isPresent()) {
+            // A listing is not atomic, and may have overlapped with pruning.
+            inventory = scanOnce();
+        }
+        inventory.write(cluster.state());
+        return inventory;
+    }
+
+    private StoreInventory scanOnce() throws IOException {
+        var key = cluster.pki().signer().verifyingKey();
+        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
+            var baseline =
+                    StoreInventory.Baseline.read(cluster.state(), opened.address().identity());
+            // Take the time first: objects that are uploaded during the listing may be missing from
+            // it.
+            var listedAt = clock.instant();
+            var catalog = opened.repository().catalog();
+            var log = opened.log(cluster).catalog();
+            var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
+            var restore =
+                    chain.isPresent()
+                            ? estimateRestoreTime(chain.get(), opened, cluster.spec().members())
+                            : Optional.<Duration>empty();
+            RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
+                    .write(cluster.state());
+            StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
+            return baseline.compare(opened.store(), catalog, log, key, listedAt);
+        }
+    }
+
+    /// Estimates the restore time. Returns empty if there are no measurements to base it on.
+    private Optional<Duration> estimateRestoreTime(
+            RestoreChain chain, ClusterStore from, int members) {
+        var estimate =
+                RestoreRates.read(stateDirectory.root())
+                        .estimate(chain, from.address().toString(), members);
+        return estimate.firstGuess() ? Optional.empty() : Optional.of(estimate.phases().total());
+    }
+
+    /// Updates what status shows after a command changed a store. A failure leaves that to the
+    /// daemon.
+    public void refresh(StoreAddress changed, ProgressListener progress) {
+        try (var _ = progress.task("Updating the recovery window")) {
+            if (changed.identity().equals(cluster.backupStore().identity())
+                    && RepositorySummary.read(cluster.state()).isPresent()) {
+                var _ = scan();
+            }
+        } catch (OperatorException | IOException failed) {
+            progress.note(
+                    "warning: the recovery window in cluster status may be outdated: "
+                            + failed.getMessage());
+        }
+    }
+
+    /// Returns the current lineage if the cluster lost the history before it.
+    public Optional<CurrentLineage> afterLostHistory() throws IOException {
+        return CurrentLineage.read(cluster.state()).filter(lineage -> lineage.lost().isPresent());
+    }
+
+    public void acceptLoss(StoreInventory scanned, Optional<CurrentLineage> history)
+            throws IOException {
+        if (history.isPresent()) {
+            history.get().accept(cluster.state());
+        }
+        scanned.acceptLoss(cluster.state());
+    }
+}

@@ -1,0 +1,311 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.cluster.Timeouts;
+import dev.quorate.app.restore.RestoreRequest;
+import dev.quorate.app.restore.RestoreService;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.foreign.TemporaryDirectory;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.ReplacementPlanner;
+import dev.quorate.manager.replace.TargetReport;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.restore.RelatedClusters;
+import dev.quorate.restore.Restorer;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rebuild.RevisionBump;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
+
+/// Plans the replacement of a cluster's data. The cluster keeps its name, CAs and repository.
+/// Restore, undo and quorum recovery differ only in how they choose the source.
+///
+/// One instance serves one command. Closing it deletes the temporary files of its plan.
+public final class InPlacePlanner implements Closeable {
+    private final InPlaceCluster cluster;
+    private final Deque<Closeable> resources = new ArrayDeque<>();
+
+    /// The options that all three commands share.
+    ///
+    /// @param store overrides the store to restore from
+    /// @param trust the fingerprints to trust in place of the cluster's key
+    /// @param skipUnreachable whether the operator has accepted hosts that cannot be fenced
+    /// @param specFile a spec with other hosts or addresses
+    /// @param command the command line after `quorate`
+    public record Options(
+            Optional<StoreAddress> store,
+            AgeIdentities identities,
+            List<String> trust,
+            boolean skipUnreachable,
+            Optional<Path> specFile,
+            String command,
+            Caller caller,
+            Timeouts timeouts) {
+        BackupScope openBackups(AppContext app, String name) throws IOException {
+            return BackupScope.openForReading(app, name, store)
+                    .withIdentities(identities)
+                    .trusting(trust);
+        }
+    }
+
+    /// The inputs of a replacement that has not begun.
+    ///
+    /// @param from the source that the operator has named
+    public record Work(
+            DataReplacement.Order order, RestoreService.Plan source, Optional<String> from) {
+        EtcdVersion version() {
+            return source.preview().plan().options().version();
+        }
+    }
+
+    InPlacePlanner(InPlaceCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /// Returns whether starting the intact members may restore quorum without a replacement.
+    public boolean mayRestart() {
+        return !cluster.restoring() && cluster.options().specFile().isEmpty();
+    }
+
+    /// Plans `restore run --in-place`.
+    public InPlacePlan planRestore(RestoreTarget target) throws IOException, InterruptedException {
+        var request =
+                cluster.request(Request.Kind.RESTORE, target.kind() + " " + target.requested());
+        var report = cluster.target().report();
+        if (resumes(request, report)) {
+            return resumption(report);
+        }
+        var view = cluster.observe();
+        var layout = cluster.layout(cluster.version());
+        var source = source(target, layout, view.revision());
+        var origin = Restorer.origin(source.preview().plan());
+        return plan(
+                request,
+                source,
+                origin,
+                view,
+                layout,
+                new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty(), false));
+    }
+
+    /// Plans `restore undo`. The quarantined data of the old members has every write that they
+    /// acknowledged, including those after the saved backup.
+    public InPlacePlan planUndo() throws IOException, InterruptedException {
+        return planFromBest(Request.UNDO, Optional.empty());
+    }
+
+    /// Plans `dr recover-quorum`.
+    ///
+    /// @param from a member or [RecoverySource#BACKUP]; empty for the source that loses least
+    /// @throws OperatorException if the cluster has quorum
+    public InPlacePlan planRecovery(Optional<String> from)
+            throws IOException, InterruptedException {
+        return planFromBest(
+                cluster.request(Request.Kind.RECOVERY, from.map(name -> "from " + name).orElse("")),
+                from);
+    }
+
+    private InPlacePlan planFromBest(Request request, Optional<String> from)
+            throws IOException, InterruptedException {
+        var report = cluster.target().report();
+        if (resumes(request, report)) {
+            return resumption(report);
+        }
+        var state =
+                ReplacementPlanner.source(cluster.record(), report, request)
+                        .orElseThrow(() ->
+                                cluster.refused(
+                                        ErrorCode.NOT_APPLICABLE,
+                                        "cluster \"%s\" has never been restored in place",
+                                        "quorate backup window -c %s  # shows the points that can"
+                                                + " be restored"));
+        var view = cluster.observe();
+        if (request.kind() == Request.Kind.RECOVERY) {
+            cluster.requireNoQuorum(view);
+        }
+        var layout = cluster.layout(cluster.version());
+        var work =
+                new TemporaryDirectory(
+                        ScratchDirectory.at(cluster.handle().state().scratch()).newFile());
+        resources.push(work::close);
+        var choice = new RecoverySources(cluster, state, work).choose(report, view, from);
+        var selected = choice.selected().orElseThrow();
+        var point = selected.point().orElseThrow();
+        var source =
+                source(point.target(), layout, Math.max(choice.highestRevision(), view.revision()));
+        var origin =
+                new LineageOrigin(
+                        cluster.handle().name(),
+                        point.lineage(),
+                        selected.revision().orElseThrow());
+        return plan(request, source, origin.toString(), view, layout, choice);
+    }
+
+    private boolean resumes(Request request, TargetReport report) throws IOException {
+        var record = cluster.record();
+        if (request.kind() != Request.Kind.RECOVERY
+                && cluster.wasUnfinished(request)
+                && !cluster.restoring()) {
+            throw cluster.refused(
+                    ErrorCode.NOT_APPLICABLE,
+                    "the in-place restore of cluster \"%s\" has already finished",
+                    "quorate cluster status -c %s");
+        }
+        return switch (ReplacementPlanner.course(record, report, request, cluster.hasSnapshot())) {
+            case BEGIN -> false;
+            case RESUME -> true;
+            case REFUSE -> throw DataReplacement.lost(record);
+        };
+    }
+
+    private InPlacePlan resumption(TargetReport report) throws IOException, InterruptedException {
+        var record = cluster.record();
+        var last = record.inPlace().orElseThrow();
+        var next = ReplacementPlanner.next(record.restore(), report, cluster.hasSnapshot());
+        var installs = next.compareTo(Phase.SWAP) <= 0;
+        var request =
+                installs ? record.restore() : ReplacementPlanner.intact(record.restore(), report);
+        return new InPlacePlan(
+                record.name(),
+                true,
+                List.of(),
+                Optional.empty(),
+                last.revision(),
+                last.served(),
+                Optional.of(Discards.unknown(last.request(), last.revision()))
+                        .filter(_ -> installs),
+                request.placements(),
+                List.of(),
+                cluster.target().remaining(request, next),
+                List.of(
+                        "This resumes the restore that began at %s.%s"
+                                .formatted(
+                                        Text.time(last.at()),
+                                        installs ? "" : " The restored members keep their data.")),
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    /// @param seen the highest revision that the members are known to have reached
+    private RestoreService.Plan source(RestoreTarget target, DataTarget.Layout layout, long seen)
+            throws IOException, InterruptedException {
+        var options = cluster.options();
+        var name = cluster.handle().name();
+        RestoreService service;
+        if (target instanceof RestoreTarget.File(var file)) {
+            var staged = cluster.service().snapshotFiles().stage(file, cluster.progress());
+            resources.push(staged::close);
+            service = cluster.service().restores().apply(staged.scope());
+        } else {
+            var scope = options.openBackups(cluster.app(), name);
+            resources.push(scope::close);
+            service = cluster.service().restores().apply(scope);
+        }
+        long highest =
+                Math.max(
+                        seen,
+                        RelatedClusters.of(cluster.app().stateDirectory(), name).highestRevision());
+        var destination =
+                new RestoreRequest.InPlace(name, layout.request().placements().size(), highest);
+        return service.plan(
+                new RestoreRequest(
+                        target, destination, Optional.of(cluster.version()), false, false),
+                options.timeouts().lock(),
+                cluster.progress());
+    }
+
+    private InPlacePlan plan(
+            Request request,
+            RestoreService.Plan source,
+            String origin,
+            ClusterView view,
+            DataTarget.Layout placed,
+            RecoverySources.Choice choice)
+            throws IOException, InterruptedException {
+        var record = cluster.record();
+        var restore = source.preview().plan();
+        var version = restore.options().version();
+        var layout = version.equals(cluster.version()) ? placed : cluster.layout(version);
+        var notes = new ArrayList<>(choice.notes(cluster.handle()));
+        notes.addAll(layout.notes());
+        notes.addAll(cluster.specChanges(version));
+        if (cluster.restoring()) {
+            notes.add(
+                    "This replaces an unfinished restore. Its data is quarantined, and also backed"
+                            + " up if its members have quorum.");
+        } else if (request.kind() == Request.Kind.RESTORE) {
+            record.inPlace()
+                    .filter(last -> last.request().equals(request))
+                    .ifPresent(last ->
+                            notes.add(
+                                    "The same restore began at %s and has finished. This runs it again."
+                                            .formatted(Text.time(last.at()))));
+        }
+        long revision = restore.point().revision();
+        long served = ((RevisionBump.To) restore.options().bump()).served();
+        var state = cluster.handle().state();
+        long current =
+                LongStream.of(
+                                view.revision(),
+                                ArchiveWatermark.read(state)
+                                        .map(ArchiveWatermark::revision)
+                                        .orElse(0L),
+                                LatestBackup.read(state).map(LatestBackup::revision).orElse(0L))
+                        .max()
+                        .orElseThrow();
+        // The check is repeated if the restore starts over, when other hosts may be unreachable.
+        var command =
+                cluster.options()
+                        .command()
+                        .replaceAll(" --(override|reason)[ =]('[^']*'|\\\\.|[^ '])+", "");
+        var order = new DataReplacement.Order(request, command, layout, origin, revision, served);
+        return new InPlacePlan(
+                record.name(),
+                false,
+                choice.sources(),
+                choice.selected().map(RecoverySource::name),
+                revision,
+                served,
+                Discards.of(record, request, revision, current, QuorumStarter.hasQuorum(view)),
+                layout.request().placements(),
+                layout.unreachable(),
+                layout.steps(),
+                notes,
+                Optional.of(source.preview()).filter(_ -> choice.selected().isEmpty()),
+                Optional.of(new Work(order, source, choice.from())));
+    }
+
+    /// Runs the replacement, or resumes it.
+    public InPlaceResult apply(InPlacePlan confirmed) throws IOException, InterruptedException {
+        return new InPlaceRun(cluster)
+                .apply(confirmed, work -> planFromBest(work.order().request(), work.from()));
+    }
+
+    @Override
+    public void close() throws IOException {
+        while (!resources.isEmpty()) {
+            resources.pop().close();
+        }
+    }
+}
