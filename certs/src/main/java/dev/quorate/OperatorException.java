@@ -10,6 +10,8 @@ import java.util.Objects;
 /// It is created by [ErrorCode#error] where the remedy is known. The CLI prints it and exits with
 /// [Failure#exitCode()].
 public final class OperatorException extends RuntimeException {
+    private static final String NOTHING_CHANGED = "Nothing was changed.";
+
     private final ErrorCode code;
 
     // Only a new copy is assigned to, so an instance never changes.
@@ -88,7 +90,11 @@ public final class OperatorException extends RuntimeException {
     }
 
     public String unchanged() {
-        return unchanged == null ? "Nothing was changed." : unchanged;
+        return unchanged == null ? NOTHING_CHANGED : unchanged;
+    }
+
+    public boolean changedNothing() {
+        return unchanged().equals(NOTHING_CHANGED);
     }
 
     public String remedy() {

@@ -141,6 +141,11 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
                 } catch (OperatorException | IOException left) {
                     failed.addSuppressed(left);
                 }
+                if (failed instanceof OperatorException error && cluster.hasSteps()) {
+                    throw error.after(
+                            "The members have their data, or part of it. The restore is"
+                                    + " unfinished.");
+                }
                 throw failed;
             } finally {
                 Files.deleteIfExists(file);

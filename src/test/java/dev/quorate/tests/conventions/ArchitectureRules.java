@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The architecture as rules over class files. Each rule has a name, so that
 /// [ArchitectureRulesTest] can plant a violation and check that this rule reports it.
@@ -33,6 +34,8 @@ final class ArchitectureRules {
     private static final String SPEC = "dev.quorate.manager.spec";
     private static final String SNAPSHOT = "dev.quorate.backup.snapshot";
     private static final Pattern LAYER = Pattern.compile("dev\\.quorate\\.(\\w+)(\\..*)?");
+    private static final Pattern APP_PACKAGE =
+            Pattern.compile("dev\\.quorate\\.app\\.(\\w+)(\\..*)?");
     private static final Pattern MANAGER_PACKAGE =
             Pattern.compile("dev\\.quorate\\.manager\\.(\\w+)(\\..*)?");
 
@@ -65,6 +68,10 @@ final class ArchitectureRules {
                             Set.of(
                                     "spec", "host", "release", "observe", "plan", "state",
                                     "apply")));
+
+    /// The packages of `app` that many features need, lowest first. Each uses only those before it.
+    private static final List<String> APP_CORE =
+            List.of("host", "backup", "status", "inventory", "cluster");
 
     /// Each library, and the packages below `dev.quorate` that may use it.
     static final Map<String, List<String>> LIBRARIES =
@@ -116,6 +123,8 @@ final class ArchitectureRules {
                 layered(
                         MANAGER_PACKAGE,
                         name -> List.copyOf(MANAGER_USES.getOrDefault(name, Set.of()))));
+        rules.put("core services do not use features", coreUsesNoFeatures());
+        rules.put("services are wired in one place", servicesAreWired());
         rules.put("app does not use the terminal", appUsesNoTerminal());
         // The demo and the start-up training set up scratch clusters of their own.
         rules.put(
@@ -218,6 +227,50 @@ final class ArchitectureRules {
                                             || to.equals(from)
                                             || allowed.apply(from).contains(to);
                                 }));
+    }
+
+    private static ArchRule coreUsesNoFeatures() {
+        return classes()
+                .that()
+                .resideInAnyPackage(
+                        Stream.concat(
+                                        Stream.of("dev.quorate.app"),
+                                        APP_CORE.stream().map("dev.quorate.app."::concat))
+                                .toArray(String[]::new))
+                .should(
+                        use(
+                                "only lower core packages",
+                                (origin, target) -> rank(target) <= rank(origin)));
+    }
+
+    /// Returns -1 outside the packages of `app`, and the highest rank for a feature.
+    private static int rank(JavaClass type) {
+        var matcher = APP_PACKAGE.matcher(type.getPackageName());
+        if (!matcher.matches()) {
+            return -1;
+        }
+        var rank = APP_CORE.indexOf(matcher.group(1));
+        return rank < 0 ? APP_CORE.size() : rank;
+    }
+
+    /// A service that needs only an open store or cluster, and a clock, has nothing to wire.
+    private static ArchRule servicesAreWired() {
+        return noClasses()
+                .that()
+                .resideOutsideOfPackage("dev.quorate.app.wiring")
+                .should()
+                .callConstructorWhere(
+                        DescribedPredicate.describe(
+                                "creates a service that has collaborators",
+                                call ->
+                                        call.getTargetOwner().getSimpleName().endsWith("Service")
+                                                && !call.getTargetOwner()
+                                                        .equals(call.getOriginOwner())
+                                                && call.getTarget().getRawParameterTypes().stream()
+                                                        .anyMatch(type ->
+                                                                type.getSimpleName()
+                                                                        .matches(
+                                                                                "AppContext|(?!Automation).*Service"))));
     }
 
     /// The layer and library rules already keep picocli and `cli.command.Terminal` out of `app`.

@@ -33,6 +33,15 @@ class ArchitectureRulesTest {
     private static final List<Planted> VIOLATIONS =
             List.of(
                     planted(
+                            "core services do not use features",
+                            "dev.quorate.app.status.Upward",
+                            "class Upward { dev.quorate.app.jobs.Builder up; }"),
+                    planted(
+                            "services are wired in one place",
+                            "dev.quorate.app.jobs.Builder",
+                            "public class Builder { static class AService { AService(AService"
+                                    + " other) {} } Object o = new AService(null); }"),
+                    planted(
                             "layers use only lower layers",
                             "dev.quorate.backup.Upward",
                             "public class Upward { dev.quorate.restore.Target up; }"),

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -40,11 +42,18 @@ public final class AppContext {
 
     private final Map<String, String> variables;
     private final InstantSource clock;
+    private final FileSystem files;
     private final SharedStates shared = new SharedStates();
     private volatile @Nullable StateDirectory opened;
 
     /// @param variables the environment variables of the process
     public AppContext(Map<String, String> variables, InstantSource clock) {
+        this(variables, clock, FileSystems.getDefault());
+    }
+
+    /// @param files holds the state directory. A test can pass a file system in memory.
+    public AppContext(Map<String, String> variables, InstantSource clock, FileSystem files) {
+        this.files = files;
         this.variables = variables;
         this.clock = clock;
     }
@@ -62,14 +71,14 @@ public final class AppContext {
     public Path stateRoot() {
         var configured = variables.getOrDefault("QUORATE_HOME", "");
         if (!configured.isEmpty()) {
-            return Path.of(configured).toAbsolutePath().normalize();
+            return files.getPath(configured).toAbsolutePath().normalize();
         }
         if ("root".equals(System.getProperty("user.name"))) {
-            return Path.of("/var/lib/quorate");
+            return files.getPath("/var/lib/quorate");
         }
         var xdg = variables.getOrDefault("XDG_STATE_HOME", "");
         var home = variables.getOrDefault("HOME", System.getProperty("user.home"));
-        return (xdg.startsWith("/") ? Path.of(xdg) : Path.of(home, ".local", "state"))
+        return (xdg.startsWith("/") ? files.getPath(xdg) : files.getPath(home, ".local", "state"))
                 .resolve("quorate");
     }
 

@@ -1,7 +1,9 @@
 package dev.quorate.app;
 
+import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.JournalEntry;
 
 import java.io.IOException;
 import java.time.InstantSource;
@@ -34,6 +36,13 @@ public record UnlockedOperation(Cluster cluster, String command, InstantSource c
                             ? "interrupted"
                             : "failed: " + failed.getMessage(),
                     clock.instant());
+            if (failed instanceof OperatorException error
+                    && journal.written().stream()
+                            .anyMatch(entry -> entry.type() == JournalEntry.Type.INTENT)) {
+                throw error.after(
+                        "Some changes may have been made: see 'quorate ops show %s'."
+                                .formatted(journal.id()));
+            }
             throw failed;
         }
     }

@@ -22,7 +22,7 @@ public record TestState(Path home) {
     }
 
     public AppContext app() {
-        return new AppContext(variables(), InstantSource.system());
+        return new AppContext(variables(), InstantSource.system(), home.getFileSystem());
     }
 
     /// Registers a single-member cluster without starting it.

@@ -150,7 +150,7 @@ final class OperationRunner {
             case Converged(var reason) -> report(journal, ended.steps(), reason, ended.begun());
             case Wait(var reason, var _, var _) ->
                     report(journal, ended.steps(), reason, ended.begun());
-            case Refuse refuse -> throw refused(refuse, ended.steps());
+            case Refuse refuse -> throw after(ended.steps(), refuse.error());
             case Proceed proceed -> throw new IllegalStateException("ended with " + proceed);
         };
     }
@@ -158,8 +158,21 @@ final class OperationRunner {
     /// @param deadline the time after which the run stops between two steps
     Outcome run(Journal.Writer journal, HistorySupplier recall, Instant deadline)
             throws IOException, InterruptedException {
-        var begun = clock.instant();
         var steps = new ArrayList<StepReport>();
+        try {
+            return run(journal, recall, deadline, steps);
+        } catch (OperatorException failed) {
+            throw after(steps, failed);
+        }
+    }
+
+    private Outcome run(
+            Journal.Writer journal,
+            HistorySupplier recall,
+            Instant deadline,
+            List<StepReport> steps)
+            throws IOException, InterruptedException {
+        var begun = clock.instant();
         var failures = 0;
         var waitingFor = "";
         while (!turn.shouldYield()) {
@@ -313,13 +326,12 @@ final class OperationRunner {
                         .formatted(journal.id()));
     }
 
-    private static OperatorException refused(Refuse refuse, List<StepReport> steps) {
+    private static OperatorException after(List<StepReport> steps, OperatorException error) {
         return steps.isEmpty()
-                ? refuse.error()
-                : refuse.error()
-                        .after(
-                                "Stopped after %s. No further step was started."
-                                        .formatted(Text.count(steps.size(), "step")));
+                ? error
+                : error.after(
+                        "Stopped after %s. No further step was started."
+                                .formatted(Text.count(steps.size(), "step")));
     }
 
     private OperationReport report(

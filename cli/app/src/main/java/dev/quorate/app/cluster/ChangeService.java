@@ -273,10 +273,7 @@ public record ChangeService(AppContext app) {
     /// Adds to a failure that the spec was already stored, because the daemon will act on it.
     private static OperatorException withSpecUpdated(
             OperatorException failure, Cluster cluster, Intent intent) {
-        var before =
-                failure.unchanged().equals("Nothing was changed.")
-                        ? "No member was changed."
-                        : failure.unchanged();
+        var before = failure.changedNothing() ? "No member was changed." : failure.unchanged();
         var remaining =
                 intent instanceof Intent.Reconcile
                         ? " To see the remaining steps: quorate cluster plan " + cluster.name()

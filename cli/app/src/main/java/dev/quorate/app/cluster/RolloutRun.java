@@ -71,14 +71,18 @@ record RolloutRun(AppContext app, ChangeService changes) {
                             "cluster apply -c " + cluster.name(),
                             caller.user(),
                             timeouts.operation());
-            return result.followedBy(
-                    changes.run(
-                            cluster,
-                            reconcile,
-                            cluster.spec(),
-                            cluster.spec(),
-                            timeouts.lock(),
-                            progress));
+            try {
+                return result.followedBy(
+                        changes.run(
+                                cluster,
+                                reconcile,
+                                cluster.spec(),
+                                cluster.spec(),
+                                timeouts.lock(),
+                                progress));
+            } catch (OperatorException failed) {
+                throw failed.after("All members run with the new flags.");
+            }
         }
         if (!rollout.from().equals(rollout.to())) {
             try {
@@ -163,8 +167,7 @@ record RolloutRun(AppContext app, ChangeService changes) {
                                     .formatted(failure.remedy(), undo))
                     .as(Failure.FAILED);
         }
-        if (failure.unchanged().equals("Nothing was changed.")
-                && failure.code() != ErrorCode.LOCK_LOST) {
+        if (failure.changedNothing() && failure.code() != ErrorCode.LOCK_LOST) {
             cluster.write(before);
         }
         return failure;
