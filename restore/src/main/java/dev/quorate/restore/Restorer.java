@@ -16,7 +16,7 @@ import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
@@ -72,7 +72,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         try (var lock = cluster.lock(Role.OPERATION, command, user)) {
             requireSameRestore(cluster);
             keepAccess(cluster, plan.point().chain().base().manifest(), clock);
-            var placements = Placement.initial(cluster.spec());
+            var placements = Placement.initial(cluster.managedSpec());
             var scratch = ScratchDirectory.at(cluster.state().scratch());
             // Once one member has its data, all others must get the same.
             var parts =
@@ -85,8 +85,9 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
             var file = scratch.newFile();
             var tool = tools.writer().apply(binaries, file);
             // Files left by a killed run must not count against the free space.
-            cleanUp(tool, cluster.spec(), placements);
-            copies(cluster.spec(), placements, scratch, rebuilding.bytesMax()).requireSpace();
+            cleanUp(tool, cluster.managedSpec(), placements);
+            copies(cluster.managedSpec(), placements, scratch, rebuilding.bytesMax())
+                    .requireSpace();
             rebuilding.requireSpace(scratch, scratch);
             // On a rerun, now-15m would mean another point in time. Targets without a time are
             // resolved again, because the archive may have grown.
@@ -118,13 +119,13 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
                                 .verify(cluster);
                 var verified = clock.instant();
                 // Clean up first: a rerun gets here only while the cluster is still bootstrapping.
-                cleanUp(tool, cluster.spec(), placements);
+                cleanUp(tool, cluster.managedSpec(), placements);
                 cluster.state().write(record.in(State.ACTIVE));
                 var placing = report.installTime();
                 return new RestoreReport(
                         cluster.name(),
                         LineageId.of(verification.clusterId(), record.incarnation()).text(),
-                        cluster.spec().members(),
+                        cluster.managedSpec().members(),
                         rebuilt.snapshot(),
                         verification,
                         new Phases(
@@ -137,7 +138,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
                 try {
                     // Partial files can be as large as the database, on a disk that others use too.
                     lock.check();
-                    cleanUp(tool, cluster.spec(), placements);
+                    cleanUp(tool, cluster.managedSpec(), placements);
                 } catch (OperatorException | IOException left) {
                     failed.addSuppressed(left);
                 }
@@ -163,7 +164,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
                     .issueClient(
                             ClusterPki.OWN_CLIENT,
                             "root",
-                            cluster.spec().tls().leafValidity(),
+                            cluster.managedSpec().tls().leafValidity(),
                             clock.instant());
         }
     }
@@ -175,11 +176,11 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         var scratch = ScratchDirectory.at(cluster.state().scratch());
         cleanUp(
                 new EtcdutlRestore(binaries, scratch.newFile()),
-                cluster.spec(),
-                Placement.initial(cluster.spec()));
+                cluster.managedSpec(),
+                Placement.initial(cluster.managedSpec()));
     }
 
-    static void cleanUp(RestoredData tool, ClusterSpec spec, List<Placement> placements)
+    static void cleanUp(RestoredData tool, ManagedSpec spec, List<Placement> placements)
             throws IOException, InterruptedException {
         for (var placement : placements) {
             tool.delete(
@@ -190,7 +191,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
 
     /// Leaves out members whose data an interrupted run has already installed.
     private static DiskSpaceCheck copies(
-            ClusterSpec spec, List<Placement> placements, ScratchDirectory scratch, long bytes)
+            ManagedSpec spec, List<Placement> placements, ScratchDirectory scratch, long bytes)
             throws IOException {
         var places = new ArrayList<Path>();
         for (var placement : placements) {

@@ -152,7 +152,7 @@ public final class SnapshotSource implements DataSource, Closeable {
     /// Deletes the data directories of a managed cluster's unfinished restore on this machine. They
     /// are as large as the database.
     public void removePartialFiles() throws IOException, InterruptedException {
-        Restorer.cleanUp(tool(), cluster.spec(), cluster.record().restore().placements());
+        Restorer.cleanUp(tool(), cluster.managedSpec(), cluster.record().restore().placements());
     }
 
     /// Deletes a snapshot that was built and not kept.

@@ -8,6 +8,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -89,27 +90,32 @@ final class FakeFleet {
     }
 
     /// Disables backups, which would fail against fake members and be retried forever.
-    private static ClusterSpec withoutBackups(ClusterSpec spec) {
-        return new ClusterSpec(
+    private static ManagedSpec withoutBackups(ManagedSpec spec) {
+        return new ManagedSpec(
                 spec.name(),
                 spec.version(),
                 spec.members(),
                 spec.hosts(),
                 spec.etcd(),
                 spec.tls(),
+                List.of(),
                 spec.replacement(),
-                new BackupSettings(
+                new ClusterSpec.Policies(
+                        new BackupSettings(
+                                Optional.empty(),
+                                Optional.empty(),
+                                List.of(),
+                                List.of(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                spec.backup().retention(),
+                                Optional.empty()),
+                        ObjectiveSettings.NONE,
                         Optional.empty(),
-                        List.of(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        spec.backup().retention(),
-                        Optional.empty()),
-                ObjectiveSettings.NONE,
-                Optional.empty());
+                        Optional.empty()));
     }
 
-    private void member(Cluster cluster, ClusterSpec spec, int index, boolean frozen)
+    private void member(Cluster cluster, ManagedSpec spec, int index, boolean frozen)
             throws IOException {
         var host = spec.hosts().get(index);
         var name = FleetMember.name(spec, index);
@@ -127,7 +133,7 @@ final class FakeFleet {
         startFakeProcess(host);
     }
 
-    private IdentityRecord identity(Cluster cluster, ClusterSpec spec, int index)
+    private IdentityRecord identity(Cluster cluster, ManagedSpec spec, int index)
             throws IOException {
         return new IdentityRecord(
                 home.managerUid(),

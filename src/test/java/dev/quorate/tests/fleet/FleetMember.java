@@ -12,7 +12,7 @@ import dev.quorate.manager.etcd.proto.MemberListResponse;
 import dev.quorate.manager.etcd.proto.RangeResponse;
 import dev.quorate.manager.etcd.proto.ResponseHeader;
 import dev.quorate.manager.etcd.proto.StatusResponse;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
@@ -37,7 +37,7 @@ final class FleetMember implements AutoCloseable {
         this.server = server;
     }
 
-    static String name(ClusterSpec spec, int index) {
+    static String name(ManagedSpec spec, int index) {
         return "%s-%d".formatted(spec.name(), index + 1);
     }
 
@@ -45,11 +45,11 @@ final class FleetMember implements AutoCloseable {
         return index + 1L;
     }
 
-    static long clusterId(ClusterSpec spec) {
+    static long clusterId(ManagedSpec spec) {
         return 1 + Integer.toUnsignedLong(spec.name().hashCode());
     }
 
-    static FleetMember at(ClusterSpec spec, int index, MemberFiles files, boolean frozen)
+    static FleetMember at(ManagedSpec spec, int index, MemberFiles files, boolean frozen)
             throws IOException {
         var host = spec.hosts().get(index);
         var pair = files.server();
@@ -94,7 +94,7 @@ final class FleetMember implements AutoCloseable {
                         .start());
     }
 
-    private static MemberListResponse members(ClusterSpec spec, ResponseHeader header) {
+    private static MemberListResponse members(ManagedSpec spec, ResponseHeader header) {
         var members = MemberListResponse.newBuilder().setHeader(header);
         for (int i = 0; i < spec.hosts().size(); i++) {
             var host = spec.hosts().get(i);

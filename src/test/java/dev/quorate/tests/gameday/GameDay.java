@@ -160,12 +160,12 @@ final class GameDay implements AutoCloseable {
             case RESTART -> "member restart -c prod --wait";
             case CHANGE_SPEC -> {
                 var stored = new SpecReader(store).readStored(storedSpec()).orThrow();
-                var flags = new HashMap<>(stored.etcd().flags());
+                var flags = new HashMap<>(stored.requireManaged().etcd().flags());
                 flags.put("max-txn-ops", "256");
                 yield "cluster apply -c prod --wait -f "
                         + Files.writeString(
                                 root.resolve("changed.yaml"),
-                                SpecWriter.yaml(stored.withFlags(flags)));
+                                SpecWriter.yaml(stored.requireManaged().withFlags(flags)));
             }
             case REPLACE ->
                     "member replace %s -c prod --wait"

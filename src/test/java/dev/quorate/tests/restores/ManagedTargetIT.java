@@ -15,6 +15,6 @@ class ManagedTargetIT extends DataTargetContract {
 
     @Override
     protected DataTarget open(Cluster cluster) throws IOException {
-        return new ManagedTarget(cluster.context(), cluster.spec(), OPTIONS);
+        return new ManagedTarget(cluster.context(), cluster.managedSpec(), OPTIONS);
     }
 }

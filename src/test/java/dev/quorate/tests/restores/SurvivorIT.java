@@ -90,7 +90,9 @@ class SurvivorIT {
         // The database is then behind the log, whenever the member is killed.
         var spec = cluster.directory().resolve("cluster.yaml");
         var stored = new SpecReader(quorate.home().resolve("store")).readStored(spec).orThrow();
-        var delayed = SpecWriter.yaml(stored.withFlags(Map.of("backend-batch-interval", "1h")));
+        var delayed =
+                SpecWriter.yaml(
+                        stored.requireManaged().withFlags(Map.of("backend-batch-interval", "1h")));
         var file = Files.writeString(quorate.home().resolve("delayed.yaml"), delayed);
         run("cluster apply -c dev --yes -f " + file).expect(3);
         cluster.process("local-1").kill();

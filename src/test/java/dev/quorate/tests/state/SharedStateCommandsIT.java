@@ -337,7 +337,7 @@ class SharedStateCommandsIT {
                         InstantSource.system(),
                         new SecureRandom());
         X509Certificate ca;
-        try (var cluster = registry.prepare(spec, "", Optional.empty())) {
+        try (var cluster = registry.prepare(spec.requireManaged(), "", Optional.empty())) {
             ca = cluster.pki().clientCaCertificate();
         }
         files.succeed("state", "migrate", "--to", state.url("pki"), "--yes");

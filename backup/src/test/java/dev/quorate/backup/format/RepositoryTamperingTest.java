@@ -26,8 +26,9 @@ import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.RepositoryProblem;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.codec.SpecDecoder;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.StateDirectory;
 
@@ -395,14 +396,15 @@ class RepositoryTamperingTest {
                         "",
                         true));
         var spec =
-                SpecDecoder.external(
+                new AdoptedSpec(
                                 "prod",
                                 new ExternalSpec(
                                         List.of(URI.create("http://127.0.0.1:2379")),
                                         Optional.empty(),
                                         Optional.empty(),
                                         Optional.empty(),
-                                        ExternalSpec.Installation.OTHER))
+                                        ExternalSpec.Installation.OTHER),
+                                SpecReader.defaults().policies())
                         .withEscrow(AgeTestKeys.RECIPIENTS.texts());
         assertThat(stored.backups.escrow().update(home, spec, true, Instant.EPOCH)).isEmpty();
         assertThat(stored.verify(known).ok()).isTrue();

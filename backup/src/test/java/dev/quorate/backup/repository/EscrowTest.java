@@ -145,7 +145,7 @@ class EscrowTest {
         var next = StateDirectory.open(root.resolve("next"));
         assertThat(next.managerUid(found)).isEqualTo(known).isNotEqualTo(next.managerUid());
         assertThat(Escrow.outdated(found, spec)).isFalse();
-        found.write(spec.withMembers(3));
+        found.write(spec.requireManaged().withMembers(3));
         assertThat(update(found)).isEmpty();
         assertThat(open().signed().archive().text("manager.json")).contains(known);
     }

@@ -16,6 +16,7 @@ import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.cron.Cron;
 import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -366,27 +367,32 @@ class YearOfSchedulesTest {
                 "daemon");
     }
 
-    private ClusterSpec spec(String cron) throws IOException {
+    private ManagedSpec spec(String cron) throws IOException {
         var timetable = new CronSchedule(Cron.parse(cron), BERLIN);
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_001, 20_002)), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
-        return new ClusterSpec(
+        return new ManagedSpec(
                 spec.name(),
                 spec.version(),
                 spec.members(),
                 spec.hosts(),
                 spec.etcd(),
                 spec.tls(),
+                List.of(),
                 spec.replacement(),
-                new BackupSettings(
-                        spec.backup().store(),
-                        List.of(),
-                        Optional.of(timetable),
-                        Optional.empty(),
-                        spec.backup().retention(),
-                        Optional.of(new VerificationSettings(timetable, 10))),
-                spec.objectives(),
-                spec.drills());
+                new ClusterSpec.Policies(
+                        new BackupSettings(
+                                spec.backup().store(),
+                                Optional.empty(),
+                                List.of(),
+                                List.of(),
+                                Optional.of(timetable),
+                                Optional.empty(),
+                                spec.backup().retention(),
+                                Optional.of(new VerificationSettings(timetable, 10))),
+                        spec.objectives(),
+                        spec.drills(),
+                        Optional.empty()));
     }
 }

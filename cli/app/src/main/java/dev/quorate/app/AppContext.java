@@ -124,7 +124,7 @@ public final class AppContext {
     }
 
     /// Refuses a spec that is unsafe in shared state, and warns about a doubtful one.
-    public ClusterSpec checkSharing(ClusterSpec spec, ProgressListener progress)
+    public <S extends ClusterSpec> S checkSharing(S spec, ProgressListener progress)
             throws IOException {
         var check = stateDirectory().sharing();
         check.requireSafe(spec);

@@ -47,7 +47,7 @@ public final class RotateCaCommand extends CommandGroup {
                             "these client certificates will stop working: "
                                     + String.join(", ", plan.brokenClients()));
                 }
-                if (cluster.spec().members() == 1 && !plan.outage()) {
+                if (cluster.managedSpec().members() == 1 && !plan.outage()) {
                     warn("the cluster is unavailable while its only member restarts");
                 }
                 run(plan, cluster);

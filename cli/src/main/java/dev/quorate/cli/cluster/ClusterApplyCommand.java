@@ -69,7 +69,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
                     plan,
                     () -> terminal().confirmSpec(change, confirm, cluster.name(), plan.changes()),
                     subject(cluster) + " reconciled");
-            var complete = reissueCertificates(cluster, plan.desired().tls().extraNames());
+            var complete =
+                    reissueCertificates(
+                            cluster, plan.desired().requireManaged().tls().extraNames());
             var drift = service.flagDrift(plan);
             printDrift(terminal(), cluster.name(), drift);
             var hookFailed = EndpointsHook.failure(cluster.spec(), cluster.state()).isPresent();

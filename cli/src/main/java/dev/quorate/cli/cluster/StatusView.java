@@ -152,17 +152,17 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     }
 
     private String database() {
-        var quota = status.spec().etcd().quotaBytes();
+        var quota = status.spec().managed().map(spec -> spec.etcd().quotaBytes());
         var revision = status.revision().map(Object::toString).orElse("unknown");
         return status.databaseSize()
                 .map(size ->
-                        status.spec().external().isPresent()
+                        quota.isEmpty()
                                 ? "%s, revision %s".formatted(Text.size(size), revision)
                                 : "%s of %s (%d%%), revision %s"
                                         .formatted(
                                                 Text.size(size),
-                                                Text.size(quota),
-                                                size * 100 / quota,
+                                                Text.size(quota.get()),
+                                                size * 100 / quota.get(),
                                                 revision))
                 .orElse("unknown");
     }

@@ -211,14 +211,14 @@ public final class DemoCommand extends BaseCommand {
                     var view = cluster.observe(DemoWriter.TIMEOUT);
                     return view.member(leader.member().id()).isEmpty()
                             && view.learners().isEmpty()
-                            && view.voters().size() == cluster.spec().members()
+                            && view.voters().size() == cluster.managedSpec().members()
                             && view.voters().stream().allMatch(MemberView::healthy);
                 });
         shell.result(
                 "The daemon replaced %s automatically, after a grace period of %s"
                         .formatted(
                                 leader.member().name(),
-                                Text.duration(cluster.spec().replacement().dataLost())));
+                                Text.duration(cluster.managedSpec().replacement().dataLost())));
     }
 
     private static void undoDelete(DemoShell shell, Cluster cluster)

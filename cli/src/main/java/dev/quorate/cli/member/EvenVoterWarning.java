@@ -2,7 +2,7 @@ package dev.quorate.cli.member;
 
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 
 /// Warns about an even number of voters, which needs a larger quorum without tolerating more
 /// failures.
@@ -11,7 +11,7 @@ final class EvenVoterWarning {
     private EvenVoterWarning() {}
 
     /// Prints the warning if it applies, and returns the exit code.
-    static int warn(Terminal terminal, ClusterSpec spec) {
+    static int warn(Terminal terminal, ManagedSpec spec) {
         if (spec.members() % 2 != 0) {
             return ExitCode.DONE;
         }

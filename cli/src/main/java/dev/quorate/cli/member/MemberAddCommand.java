@@ -37,7 +37,7 @@ public final class MemberAddCommand extends ChangeCommand {
             awaitReady(cluster);
             var plan = services().members().planAdd(cluster, host, terminal());
             execute(plan, prompt("Add a member"), "Member added");
-            return EvenVoterWarning.warn(terminal(), plan.desired());
+            return EvenVoterWarning.warn(terminal(), plan.desired().requireManaged());
         }
     }
 }

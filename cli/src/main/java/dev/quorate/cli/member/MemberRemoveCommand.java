@@ -34,7 +34,7 @@ public final class MemberRemoveCommand extends ChangeCommand {
             awaitReady(cluster);
             var plan = services().members().planRemove(cluster, member);
             execute(plan, prompt("Remove " + member), "Member %s removed".formatted(member));
-            return EvenVoterWarning.warn(terminal(), plan.desired());
+            return EvenVoterWarning.warn(terminal(), plan.desired().requireManaged());
         }
     }
 }

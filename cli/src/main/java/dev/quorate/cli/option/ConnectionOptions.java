@@ -4,7 +4,7 @@ import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.manager.spec.SshTarget;
-import dev.quorate.manager.spec.codec.SshDecoder;
+import dev.quorate.manager.spec.codec.SshFormat;
 
 import org.jspecify.annotations.Nullable;
 
@@ -93,7 +93,7 @@ public final class ConnectionOptions {
     public static List<SshTarget> sshTargets(
             List<String> values, Optional<Path> key, CommandLine commandLine) {
         try {
-            return values.stream().distinct().map(text -> SshDecoder.parse(text, key)).toList();
+            return values.stream().distinct().map(text -> SshFormat.parse(text, key)).toList();
         } catch (IllegalArgumentException malformed) {
             throw new ParameterException(
                     commandLine, "--ssh: " + malformed.getMessage(), malformed);

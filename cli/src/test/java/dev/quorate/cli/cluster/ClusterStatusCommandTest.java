@@ -48,7 +48,7 @@ class ClusterStatusCommandTest {
         shell = new Shell(directory.resolve("home"));
         members = TrainingCluster.serve(shell.environment(), 3);
         try (var cluster = open()) {
-            for (var host : cluster.spec().hosts()) {
+            for (var host : cluster.managedSpec().hosts()) {
                 var wal = Files.createDirectories(host.localDataDir().resolve("member/wal"));
                 Files.createFile(wal.resolve("0000000000000000-0000000000000000.wal"));
             }
@@ -67,7 +67,7 @@ class ClusterStatusCommandTest {
     /// Points the last `count` hosts at client ports on which nothing listens.
     private void disconnect(int count) throws IOException {
         try (var cluster = open()) {
-            var spec = cluster.spec();
+            var spec = cluster.managedSpec();
             var hosts = new ArrayList<>(spec.hosts());
             var ports =
                     FreePorts.of(shell.home())
@@ -173,7 +173,7 @@ class ClusterStatusCommandTest {
     void quorumIsLostIfMostMembersHaveExited() throws IOException {
         disconnect(2);
         try (var cluster = open()) {
-            for (var host : cluster.spec().hosts().subList(1, 3)) {
+            for (var host : cluster.managedSpec().hosts().subList(1, 3)) {
                 var running =
                         (HostFacts.MemberProcess.Running) cluster.hosts().inspect(host).process();
                 var process = ProcessHandle.of(running.pid()).orElseThrow();

@@ -89,7 +89,7 @@ class SpecFileTest {
                                     FreePorts.of(shell.home()),
                                     LocalClusterSpec.portsOf(List.of(cluster.spec())))
                             .withMoreLocalHosts(
-                                    cluster.spec(), hosts - 1, shell.home().resolve("data"));
+                                    cluster.managedSpec(), hosts - 1, shell.home().resolve("data"));
             var all = new ArrayList<>(grown.hosts());
             if (hosts > members) {
                 all.add(all.removeLast().asDraining());

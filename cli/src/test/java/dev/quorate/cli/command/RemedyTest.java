@@ -213,7 +213,7 @@ class RemedyTest {
         become(State.BOOTSTRAPPING);
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             // Validating flags would require the etcd binary.
-            cluster.write(cluster.spec().withFlags(Map.of()));
+            cluster.write(cluster.managedSpec().withFlags(Map.of()));
             begin(cluster, new Intent.Create("dev-1", List.of()), "cluster create dev");
         }
 
@@ -268,7 +268,8 @@ class RemedyTest {
         Files.createDirectories(store.resolve("dev"));
         var clusters = shell.environment().app().clusters();
         try (var before = clusters.open("dev")) {
-            clusters.prepare(before.spec(), "dev/00000000000000c1-aa@7", Optional.empty()).close();
+            clusters.prepare(before.managedSpec(), "dev/00000000000000c1-aa@7", Optional.empty())
+                    .close();
         }
         var unproven = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
         if (served) {
@@ -381,7 +382,7 @@ class RemedyTest {
         var file = directory.resolve("changed.yaml");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             // Validating flags would require the etcd binary.
-            var spec = cluster.spec().withFlags(Map.of());
+            var spec = cluster.managedSpec().withFlags(Map.of());
             var host = spec.hosts().getFirst();
             var owner = cluster.owner();
             Files.createDirectories(host.localDataDir());
@@ -443,7 +444,7 @@ class RemedyTest {
                     now);
             journal.close("1/1 members healthy", now);
             // Validating flags would require the etcd binary.
-            var spec = cluster.spec().withFlags(Map.of());
+            var spec = cluster.managedSpec().withFlags(Map.of());
             Files.writeString(fixed, SpecWriter.yaml(spec));
             cluster.write(spec.withVersion(EtcdVersion.parse("3.5.35")));
         }

@@ -10,8 +10,8 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
@@ -58,9 +58,9 @@ class MemberCommandsTest {
         return cluster;
     }
 
-    private ClusterSpec spec() throws IOException {
+    private ManagedSpec spec() throws IOException {
         try (var cluster = shell.environment().app().clusters().open(NAME)) {
-            return cluster.spec();
+            return cluster.managedSpec();
         }
     }
 
@@ -72,7 +72,7 @@ class MemberCommandsTest {
         }
     }
 
-    private void write(ClusterSpec spec) {
+    private void write(ManagedSpec spec) {
         try (var cluster = shell.environment().app().clusters().open(NAME)) {
             cluster.write(spec);
         } catch (IOException failed) {

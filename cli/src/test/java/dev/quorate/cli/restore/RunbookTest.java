@@ -57,7 +57,7 @@ class RunbookTest {
         var longest = "a".repeat(57);
         shell.register(longest);
         try (var cluster = shell.environment().app().clusters().open(longest)) {
-            var spec = cluster.spec();
+            var spec = cluster.managedSpec();
             cluster.write(
                     new LocalClusterSpec(
                                     FreePorts.of(shell.home()),

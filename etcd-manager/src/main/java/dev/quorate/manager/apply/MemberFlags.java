@@ -4,8 +4,8 @@ import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.host.ssh.ServerLayout;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.HostAddress;
 
 import java.util.ArrayList;
@@ -23,12 +23,12 @@ public final class MemberFlags {
 
     /// Returns the flags with which an existing member would be started now.
     public static List<String> running(
-            ClusterSpec spec, HostSpec host, String member, MemberCertificates certificates) {
+            ManagedSpec spec, HostSpec host, String member, MemberCertificates certificates) {
         return of(spec, host, member, new StartMode.Resume(), certificates.of(member));
     }
 
     static List<String> of(
-            ClusterSpec spec, HostSpec host, String member, StartMode mode, MemberFiles files) {
+            ManagedSpec spec, HostSpec host, String member, StartMode mode, MemberFiles files) {
         // etcd listens only on IP addresses.
         var named = !host.local() && HostAddress.parse(host.address()).ip().isEmpty();
         var flags = new ArrayList<String>();

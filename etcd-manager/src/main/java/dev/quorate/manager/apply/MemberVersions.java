@@ -2,7 +2,7 @@ package dev.quorate.manager.apply;
 
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.util.Comparator;
@@ -22,7 +22,7 @@ public record MemberVersions(Map<String, EtcdVersion> byMember) {
 
     /// Returns the version for a new member. Unlike the lowest one, it stays valid if removing the
     /// last old member raises the cluster version.
-    public EtcdVersion highest(ClusterSpec spec) {
+    public EtcdVersion highest(ManagedSpec spec) {
         return byMember.values().stream().max(Comparator.naturalOrder()).orElse(spec.version());
     }
 
@@ -34,7 +34,7 @@ public record MemberVersions(Map<String, EtcdVersion> byMember) {
     /// Returns the version with which to start a member. The running members take precedence if
     /// their storage is newer, as it is when the state directory was restored from before an
     /// upgrade.
-    public EtcdVersion toStart(String member, ClusterSpec spec, ClusterView view) {
+    public EtcdVersion toStart(String member, ManagedSpec spec, ClusterView view) {
         var own = byMember.getOrDefault(member, highest(spec));
         return highest(view, Answered::storageVersion)
                 .filter(storage -> storage.minor() > own.minor())

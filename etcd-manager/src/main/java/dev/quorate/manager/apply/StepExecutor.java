@@ -30,6 +30,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.slf4j.Logger;
@@ -51,7 +52,7 @@ import java.util.stream.Collectors;
 /// @param owner the common fields of the identity records
 /// @param restoredData the restored data; empty for other operations
 public record StepExecutor(
-        ClusterSpec spec,
+        ManagedSpec spec,
         IdentityTemplate owner,
         MembershipChanger membership,
         Host hosts,

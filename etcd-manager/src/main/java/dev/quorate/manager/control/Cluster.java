@@ -32,6 +32,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
@@ -213,16 +214,7 @@ public final class Cluster implements AutoCloseable {
     /// @throws OperatorException [Failure#REFUSED] if the cluster is external
     public void requireManaged() {
         if (external.isPresent()) {
-            var installation = external.get().installation();
-            throw ErrorCode.NOT_APPLICABLE.error(
-                    "cluster \"%s\" is external: Quorate backs it up, but %s manages its members and certificates"
-                            .formatted(
-                                    name(),
-                                    installation == ExternalSpec.Installation.OTHER
-                                            ? "its owner"
-                                            : "its owner (" + installation.label() + ")"),
-                    "quorate dr runbook -c %1$s  # how to repair or restore it\nquorate cluster forget %1$s  # stop backing it up"
-                            .formatted(name()));
+            throw external.get().notManaged(name());
         }
     }
 
@@ -284,6 +276,11 @@ public final class Cluster implements AutoCloseable {
     }
 
     public ClusterSpec spec() throws IOException {
+        return context.subject().spec();
+    }
+
+    /// @throws OperatorException if the cluster is external
+    public ManagedSpec managedSpec() throws IOException {
         return context.spec();
     }
 
@@ -354,9 +351,10 @@ public final class Cluster implements AutoCloseable {
         if (external.isPresent()) {
             return observe(external.get(), deadline, retry);
         }
-        var view = context.observe(spec, deadline, retry, purpose);
-        return state.writable() && ManagedTarget.catchUp(context, spec, view)
-                ? context.observe(spec, deadline, retry, purpose)
+        var managed = spec.requireManaged();
+        var view = context.observe(managed, deadline, retry, purpose);
+        return state.writable() && ManagedTarget.catchUp(context, managed, view)
+                ? context.observe(managed, deadline, retry, purpose)
                 : view;
     }
 
@@ -384,14 +382,14 @@ public final class Cluster implements AutoCloseable {
     ///
     /// Refuses at once if a certificate is outside its validity, because waiting for the members
     /// would not help. Starting and stopping processes needs no TLS.
-    public PlanPreview preview(Intent intent, ClusterSpec wanted)
+    public PlanPreview preview(Intent intent, ClusterSpec spec)
             throws IOException, InterruptedException {
         var now = clock.instant();
         if (isExternal() && intent instanceof Intent.Defragment) {
             return PlanPreview.of(
-                    wanted, observe(ProbeTimeout.NORMAL), history(intent, Map.of(), now), now);
+                    spec, observe(ProbeTimeout.NORMAL), history(intent, Map.of(), now), now);
         }
-        requireManaged();
+        var wanted = spec.requireManaged();
         var seen = state.appliedIndexes();
         var observer = context.observer(intent, wanted, Probes.BRIEF);
         var view =

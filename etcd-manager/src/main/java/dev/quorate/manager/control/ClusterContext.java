@@ -28,6 +28,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.plan.model.RollbackDetector;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -78,8 +79,8 @@ public record ClusterContext(
         return state.record();
     }
 
-    ClusterSpec spec() throws IOException {
-        return subject.spec();
+    ManagedSpec spec() throws IOException {
+        return subject.spec().requireManaged();
     }
 
     ExpectedOwner owner() throws IOException {
@@ -88,7 +89,7 @@ public record ClusterContext(
     }
 
     /// @param retry see [Probes]
-    Observer observer(ClusterSpec spec, Duration retry) {
+    Observer observer(ManagedSpec spec, Duration retry) {
         return new Observer(
                 new Probes(etcd, retry),
                 hosts,
@@ -99,7 +100,7 @@ public record ClusterContext(
     }
 
     /// Returns an observer that reports drift from the settings that the intent asks for.
-    Observer observer(Intent intent, ClusterSpec spec, Duration retry) {
+    Observer observer(Intent intent, ManagedSpec spec, Duration retry) {
         return observer(
                 intent instanceof Intent.Rollout rollout ? rollout.to().applyTo(spec) : spec,
                 retry);
@@ -107,7 +108,7 @@ public record ClusterContext(
 
     /// Observes all hosts and members, and marks rolled-back data as corrupt.
     ClusterView observe(
-            ClusterSpec spec, Duration deadline, Duration retry, Observer.Purpose purpose)
+            ManagedSpec spec, Duration deadline, Duration retry, Observer.Purpose purpose)
             throws IOException, InterruptedException {
         // Read the indexes first. Progress recorded during the observation would look like a
         // rollback.
@@ -264,7 +265,7 @@ public record ClusterContext(
             OperationRunner.ViewSupplier views,
             OperationListener listener)
             throws IOException, InterruptedException {
-        var spec = spec();
+        var spec = subject.spec();
         var history = historyBuilder(state.appliedIndexes());
         var steady = clock.steady();
         var begun = steady.instant();
@@ -298,7 +299,10 @@ public record ClusterContext(
         lock.check();
         var journal = state.journal();
         var unfinished = journal.open();
-        var members = Optional.of(spec.members()).filter(_ -> request.intent().setsVoterCount());
+        var members =
+                spec.managed()
+                        .map(ManagedSpec::members)
+                        .filter(_ -> request.intent().setsVoterCount());
         var resumed =
                 unfinished
                         .filter(operation -> operation.intent().equals(request.intent()))
@@ -324,7 +328,7 @@ public record ClusterContext(
 
     /// @param steady the clock for timeouts; certificates use the wall clock
     OperationRunner runner(
-            ClusterSpec spec,
+            ManagedSpec spec,
             OperationRunner.ViewSupplier views,
             RunControl turn,
             HeldLock lock,

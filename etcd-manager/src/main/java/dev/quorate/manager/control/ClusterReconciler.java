@@ -21,7 +21,7 @@ import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanResult;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
@@ -70,7 +70,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     /// still flush data, and a changed message would be logged as a new event.
     private String recoveryPoint = "";
 
-    private record CachedObserver(ClusterSpec spec, Observer observer) {}
+    private record CachedObserver(ManagedSpec spec, Observer observer) {}
 
     /// The daemon that runs this reconciler.
     public interface Supervisor {
@@ -214,7 +214,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     }
 
     /// Catches up after a failed hook, a killed manager or a membership change outside Quorate.
-    private void runHookIfDue(ClusterSpec spec, ClusterView view)
+    private void runHookIfDue(ManagedSpec spec, ClusterView view)
             throws IOException, InterruptedException {
         var hook = cluster.subject().hook(spec);
         if (hook.isEmpty() || !hook.get().due(view) || interrupted.holder().isPresent()) {
@@ -257,7 +257,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         events.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
     }
 
-    private ClusterView observe(ClusterSpec spec, Observer.Purpose purpose)
+    private ClusterView observe(ManagedSpec spec, Observer.Purpose purpose)
             throws IOException, InterruptedException {
         tracker.load();
         var begun = nanos.getAsLong();
@@ -296,7 +296,7 @@ public final class ClusterReconciler implements ClusterMonitor {
                 .toList();
     }
 
-    private Observer observer(ClusterSpec spec) {
+    private Observer observer(ManagedSpec spec) {
         var known = cachedObserver;
         if (known == null || !known.spec().equals(spec)) {
             known = new CachedObserver(spec, cluster.observer(spec, Duration.ZERO));
@@ -319,7 +319,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         }
     }
 
-    private PlanResult decide(ClusterSpec spec, ClusterView view) throws IOException {
+    private PlanResult decide(ManagedSpec spec, ClusterView view) throws IOException {
         var now = clock.instant();
         // An election gets its full timeout, even if the cluster has been degraded for days.
         var since = withoutQuorumSince == null ? degradedSince : withoutQuorumSince;
@@ -345,7 +345,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         };
     }
 
-    private Duration act(ClusterSpec spec, Decision decision, Optional<Operation> resumed)
+    private Duration act(ManagedSpec spec, Decision decision, Optional<Operation> resumed)
             throws IOException, InterruptedException {
         // Installing binaries can take long, so it is done before taking the lock.
         var _ = binaries.of(journal.rollouts().versions().highest(spec));
@@ -380,7 +380,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     }
 
     /// Returns whether the spec or the journal has changed since the decision.
-    private boolean outdated(ClusterSpec decidedFor) throws IOException {
+    private boolean outdated(ManagedSpec decidedFor) throws IOException {
         return !cluster.spec().equals(decidedFor)
                 || !cluster.state().journal().stamp().equals(journalStamp);
     }
@@ -425,7 +425,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     }
 
     /// @param wanted the spec with the requested number of voters
-    private Outcome run(ClusterSpec spec, ClusterSpec wanted, Request request, HeldLock lock)
+    private Outcome run(ManagedSpec spec, ManagedSpec wanted, Request request, HeldLock lock)
             throws IOException, InterruptedException {
         var opened = cluster.open(request, wanted, lock);
         readJournal();

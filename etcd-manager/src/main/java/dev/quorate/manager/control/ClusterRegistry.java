@@ -7,9 +7,11 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -230,12 +232,12 @@ public final class ClusterRegistry {
     /// @param caDirectory existing CAs to use instead of new ones
     /// @throws OperatorException if the cluster was registered with different CAs, which clients
     ///   would not trust
-    public Cluster prepare(ClusterSpec asked, String origin, Optional<Path> caDirectory)
+    public Cluster prepare(ManagedSpec asked, String origin, Optional<Path> caDirectory)
             throws IOException {
         stateDirectory.sharing().requireSafe(asked);
         try (var _ = stateDirectory.lock()) {
             var signer = inheritedSigner(asked.name(), origin);
-            var spec = signer.isPresent() ? asked : withUnusedStore(asked);
+            var spec = signer.isPresent() ? asked : withUnusedStore(asked).requireManaged();
             var known = stateDirectory.cluster(spec.name());
             if (known.isPresent()) {
                 var state = known.get().record().state();
@@ -369,7 +371,8 @@ public final class ClusterRegistry {
                 && !after.hosts().isEmpty()
                 && after.endpoints().containsAll(before.endpoints())
                 && spec.equals(
-                        stored.withExternal(
+                        new AdoptedSpec(
+                                stored.name(),
                                 new ExternalSpec(
                                         after.endpoints(),
                                         before.caFile(),
@@ -378,7 +381,8 @@ public final class ClusterRegistry {
                                         before.installation() == ExternalSpec.Installation.OTHER
                                                 ? after.installation()
                                                 : before.installation(),
-                                        after.hosts())));
+                                        after.hosts()),
+                                stored.policies()));
     }
 
     /// Chooses the backup directory for an adoption that names no store: the one of an earlier
@@ -457,7 +461,7 @@ public final class ClusterRegistry {
     }
 
     private StoredClusterState record(
-            ClusterSpec spec,
+            ManagedSpec spec,
             String origin,
             Optional<Path> caDirectory,
             Optional<SigningKey> signer)
@@ -491,7 +495,7 @@ public final class ClusterRegistry {
         return cluster;
     }
 
-    private void importCas(Path caDirectory, StoredClusterState cluster, ClusterSpec spec)
+    private void importCas(Path caDirectory, StoredClusterState cluster, ManagedSpec spec)
             throws IOException {
         var pki = cluster.pki();
         cluster.changePki(() ->

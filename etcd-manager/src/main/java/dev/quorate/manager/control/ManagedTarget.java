@@ -25,8 +25,8 @@ import dev.quorate.manager.replace.TargetReport.Activity;
 import dev.quorate.manager.replace.TargetReport.Copy;
 import dev.quorate.manager.replace.TargetReport.Data;
 import dev.quorate.manager.replace.TargetReport.Stage;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -55,7 +55,7 @@ public final class ManagedTarget implements DataTarget {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
     private final ClusterContext context;
-    private final ClusterSpec spec;
+    private final ManagedSpec spec;
     private final Options options;
 
     /// The directories that this process has staged, by member. Staging again is always safe.
@@ -78,14 +78,14 @@ public final class ManagedTarget implements DataTarget {
             OperationListener steps) {}
 
     /// @param spec must be stored before any phase after `STAGE`
-    public ManagedTarget(ClusterContext context, ClusterSpec spec, Options options) {
+    public ManagedTarget(ClusterContext context, ManagedSpec spec, Options options) {
         this.context = context;
         this.spec = spec;
         this.options = options;
     }
 
     /// Updates the record if a view shows that it is outdated, and returns whether it did.
-    static boolean catchUp(ClusterContext context, ClusterSpec spec, ClusterView view)
+    static boolean catchUp(ClusterContext context, ManagedSpec spec, ClusterView view)
             throws IOException, InterruptedException {
         return (context.record().state() == ClusterRecord.State.RESTORING
                         || view.hosts().stream().anyMatch(HostView::fromLaterRestore))

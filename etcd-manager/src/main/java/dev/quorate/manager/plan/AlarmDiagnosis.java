@@ -112,7 +112,7 @@ record AlarmDiagnosis(PlanContext context) {
                 "etcd accepts only reads and deletes (NOSPACE alarm): the database of %s has reached its quota of %s; no data is lost"
                         .formatted(
                                 String.join(", ", members),
-                                Text.size(context.spec().etcd().quotaBytes())),
+                                Text.size(context.managed().etcd().quotaBytes())),
                 "quorate cluster defrag -c %s".formatted(name));
     }
 }

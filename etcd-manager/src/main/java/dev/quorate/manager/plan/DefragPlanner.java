@@ -10,6 +10,7 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.time.Duration;
@@ -156,7 +157,8 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
         // The quota of an external cluster is unknown. If it is still exceeded, etcd raises the
         // alarm again.
         return Optional.of(
-                spec.external().isEmpty() && largest() + HEADROOM_BYTES > spec.etcd().quotaBytes()
+                spec instanceof ManagedSpec own
+                                && largest() + HEADROOM_BYTES > own.etcd().quotaBytes()
                         ? full
                         : context.guard().check(step, "etcd accepts writes again"));
     }

@@ -257,7 +257,7 @@ record DegradedConditions(PlanContext context) {
     }
 
     private Optional<Decision> tooMany() {
-        var wanted = context.spec().members();
+        var wanted = context.managed().members();
         var voters = context.view().voters().size();
         return voters <= wanted
                 ? Optional.empty()
@@ -275,7 +275,7 @@ record DegradedConditions(PlanContext context) {
             return Optional.empty();
         }
         var differences = new ArrayList<String>();
-        var wanted = context.spec().version();
+        var wanted = context.managed().version();
         var other = host.version().filter(version -> !version.equals(wanted));
         other.ifPresent(version ->
                 differences.add("etcd version is %s, expected %s".formatted(version, wanted)));

@@ -49,7 +49,7 @@ record LearnerPlanner(PlanContext context) {
             return unexpected(learner);
         }
         var voters = context.view().voters().size();
-        if (voters > context.spec().members() && !promotionRequested(learner)) {
+        if (voters > context.managed().members() && !promotionRequested(learner)) {
             return remove(learner, context.voterCounts());
         }
         return switch (learner.state()) {
@@ -97,8 +97,8 @@ record LearnerPlanner(PlanContext context) {
     /// added first.
     private boolean voterNeeded() {
         var voters = context.view().voters();
-        return voters.size() < context.spec().members()
-                || (voters.size() == context.spec().members()
+        return voters.size() < context.managed().members()
+                || (voters.size() == context.managed().members()
                         && voters.stream().anyMatch(voter -> !voter.canRecover()));
     }
 

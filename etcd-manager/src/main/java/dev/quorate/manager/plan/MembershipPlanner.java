@@ -110,7 +110,7 @@ record MembershipPlanner(PlanContext context) {
 
     Decision replacing(MemberView target, Optional<String> onto, String reason) {
         var spare = onto.flatMap(context.view()::host).or(() -> context.vacantHost(zoneOf(target)));
-        if (context.view().voters().size() > context.spec().members()) {
+        if (context.view().voters().size() > context.managed().members()) {
             return removeVoter(target, reason + "; its replacement is already a voter");
         }
         if (spare.filter(context::free).isPresent() && canAddFirst(target)) {
@@ -169,7 +169,7 @@ record MembershipPlanner(PlanContext context) {
 
     private Optional<Decision> resize(Optional<String> onto) {
         var voters = context.view().voters();
-        var wanted = context.spec().members();
+        var wanted = context.managed().members();
         if (voters.size() > wanted) {
             return voters.stream()
                     .min(removalOrder())
@@ -193,7 +193,7 @@ record MembershipPlanner(PlanContext context) {
 
     Optional<Decision> grow(Optional<String> onto) {
         var voters = context.view().voters();
-        var wanted = context.spec().members();
+        var wanted = context.managed().members();
         if (voters.size() >= wanted) {
             return Optional.empty();
         }
@@ -234,7 +234,7 @@ record MembershipPlanner(PlanContext context) {
     /// Checks the running versions too, because they differ from the spec during an upgrade.
     private boolean addsLearnerWithAVoterDown() {
         return Stream.concat(
-                        Stream.of(context.spec().version()),
+                        Stream.of(context.managed().version()),
                         context.view().hosts().stream().flatMap(host -> host.version().stream()))
                 .allMatch(EtcdVersion::addsLearnerWithAVoterDown);
     }

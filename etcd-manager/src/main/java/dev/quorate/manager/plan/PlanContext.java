@@ -18,6 +18,7 @@ import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
@@ -47,6 +48,12 @@ record PlanContext(
 
     /// The slowest expected transfer rate to a learner, in bytes per second.
     private static final long TRANSFER_FLOOR = 5_000_000;
+
+    /// Returns the spec for every intent but defragmentation, which also applies to external
+    /// clusters.
+    ManagedSpec managed() {
+        return spec.requireManaged();
+    }
 
     QuorumGuard guard() {
         return new QuorumGuard(spec.name(), view);
@@ -344,7 +351,7 @@ record PlanContext(
     /// Compares the actual and desired numbers of voters, for messages.
     String voterCounts() {
         return "the cluster has %s, desired %d"
-                .formatted(Text.count(view.voters().size(), "voter"), spec.members());
+                .formatted(Text.count(view.voters().size(), "voter"), managed().members());
     }
 
     /// Returns the result for a cluster whose voters are all healthy.

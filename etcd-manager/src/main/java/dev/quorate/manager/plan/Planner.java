@@ -61,7 +61,10 @@ public final class Planner {
         // Automatic repair ignores a member count that was edited in the spec but not applied.
         var wanted =
                 operation.intent() instanceof Repair
-                        ? history.remediation().appliedMembers().map(spec::withMembers).orElse(spec)
+                        ? history.remediation()
+                                .appliedMembers()
+                                .<ClusterSpec>map(spec.requireManaged()::withMembers)
+                                .orElse(spec)
                         : spec;
         var context = new PlanContext(wanted, seen, history, operation, now);
         return new SplitBrainCheck(context)
@@ -72,7 +75,8 @@ public final class Planner {
 
     private static PlanResult plan(PlanContext context, ClusterSpec spec) {
         return switch (context.operation().intent()) {
-            case Repair _ -> new RemediationPlanner(context, spec.members()).decide();
+            case Repair _ ->
+                    new RemediationPlanner(context, spec.requireManaged().members()).decide();
             case Create create ->
                     PlanResult.only(
                             BootstrapPlanner.create(

@@ -38,11 +38,11 @@ record ProcessPlanner(PlanContext context) {
                         .filter(HostView::running)
                         .filter(host -> host.identity().map(DataOwner::ours).orElse(false))
                         .count();
-        var need = context.spec().members() / 2 + 1;
+        var need = context.managed().members() / 2 + 1;
         if (running < need) {
             return new Converged(
                     "%d/%d members running; quorum needs %d more"
-                            .formatted(running, context.spec().members(), need - running));
+                            .formatted(running, context.managed().members(), need - running));
         }
         var waiting =
                 requestedMembers.stream()

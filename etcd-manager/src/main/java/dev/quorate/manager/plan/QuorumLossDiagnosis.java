@@ -36,7 +36,7 @@ record QuorumLossDiagnosis(PlanContext context) {
     }
 
     private String recoverQuorum() {
-        var spec = context.spec();
+        var spec = context.managed();
         return RestoreSuggestion.withIdentity("quorate dr recover-quorum -c " + spec.name(), spec);
     }
 
@@ -99,7 +99,7 @@ record QuorumLossDiagnosis(PlanContext context) {
 
     /// Explains that too few members can be alive to form a quorum.
     private Refuse lost() {
-        var spec = context.spec();
+        var spec = context.managed();
         var running = context.view().hosts().stream().filter(HostView::running).count();
         var gone =
                 context.view().hosts().stream()

@@ -190,7 +190,7 @@ record RemediationPlanner(PlanContext context, int specMembers) {
     }
 
     private Optional<Decision> notApplied() {
-        var applied = context.spec().members();
+        var applied = context.managed().members();
         return specMembers == applied
                 ? Optional.empty()
                 : Optional.of(
@@ -207,7 +207,7 @@ record RemediationPlanner(PlanContext context, int specMembers) {
 
     private Optional<Decision> replenish() {
         var view = context.view();
-        var wanted = context.spec().members();
+        var wanted = context.managed().members();
         var name = context.spec().name();
         if (view.voters().size() >= wanted || !view.learners().isEmpty()) {
             return Optional.empty();

@@ -56,7 +56,7 @@ record ReplacementPolicy(PlanContext context) {
     }
 
     private Decision replace(MemberView lost, Kind kind) {
-        var rules = context.spec().replacement();
+        var rules = context.managed().replacement();
         var lasting = context.history().remediation().durationOf(lost.member().id(), kind);
         var grace =
                 switch (kind) {
@@ -122,8 +122,8 @@ record ReplacementPolicy(PlanContext context) {
         var spent =
                 RemediationState.countWithin(
                         context.history().remediation().replacements(), DAY, context.now());
-        if (spent < context.spec().replacement().maxPerDay()
-                || context.view().voters().size() > context.spec().members()) {
+        if (spent < context.managed().replacement().maxPerDay()
+                || context.view().voters().size() > context.managed().members()) {
             return Optional.empty();
         }
         return Optional.of(
@@ -133,7 +133,7 @@ record ReplacementPolicy(PlanContext context) {
                         "%s replaced in the last 24h and replacement.maxPerDay is %d"
                                 .formatted(
                                         Text.count(spent, "member was", "members were"),
-                                        context.spec().replacement().maxPerDay())));
+                                        context.managed().replacement().maxPerDay())));
     }
 
     /// Refuses to replace an unreachable host while others are failing too, because Quorate itself

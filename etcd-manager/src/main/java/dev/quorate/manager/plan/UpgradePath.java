@@ -2,7 +2,7 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ public final class UpgradePath {
     private UpgradePath() {}
 
     /// Refuses a change that needs several upgrades, and lists them.
-    public static Optional<Refuse> check(ClusterSpec spec, EtcdVersion from, EtcdVersion to) {
+    public static Optional<Refuse> check(ManagedSpec spec, EtcdVersion from, EtcdVersion to) {
         var problem = "cannot change etcd from %s to %s: ".formatted(from, to);
         if (to.minor() < Math.min(from.minor(), DOWNGRADE_MINOR_MIN)) {
             return Optional.of(
@@ -69,7 +69,7 @@ public final class UpgradePath {
     /// Refuses to apply a spec with a version that no member has.
     ///
     /// @param file the file with that spec
-    public static Refuse notByApplying(ClusterSpec spec, EtcdVersion running, Object file) {
+    public static Refuse notByApplying(ManagedSpec spec, EtcdVersion running, Object file) {
         return new Refuse(
                 ErrorCode.SPEC_NOT_APPLICABLE,
                 "cannot change the etcd version by applying a spec: the cluster has %s, but %s sets %s"

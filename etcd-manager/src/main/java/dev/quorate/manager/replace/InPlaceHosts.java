@@ -8,7 +8,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Decides which hosts an in-place restore uses, and finds those that it cannot fence.
-public record InPlaceHosts(ClusterSpec spec, ClusterView view) {
+public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
     /// Returns the hosts on which a member may keep running, because it cannot be stopped.
     private List<HostView> unfenced() {
         return view.hosts().stream()

@@ -1,5 +1,7 @@
 package dev.quorate.manager.spec;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.value.HostPath;
 
 import java.net.URI;
@@ -103,6 +105,16 @@ public record ExternalSpec(
                                 + (targets.isEmpty() ? "--discover" : SshTarget.option(targets))
                                 + "  # copies the certificate again, after it was renewed on the"
                                 + " nodes");
+    }
+
+    /// Returns the refusal of an operation that only a managed cluster supports.
+    public OperatorException notManaged(String cluster) {
+        var owner = installation == Installation.OTHER ? "" : " (" + installation.label() + ")";
+        return ErrorCode.NOT_APPLICABLE.error(
+                "cluster \"%s\" is external: Quorate backs it up, but its owner%s manages its members and certificates"
+                        .formatted(cluster, owner),
+                "quorate dr runbook -c %1$s  # how to repair or restore it\nquorate cluster forget %1$s  # stop backing it up"
+                        .formatted(cluster));
     }
 
     /// Returns whether the endpoints use TLS.

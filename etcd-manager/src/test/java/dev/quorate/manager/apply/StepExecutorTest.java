@@ -44,8 +44,8 @@ import dev.quorate.manager.plan.model.PlanStep.StopMember;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -82,7 +82,7 @@ class StepExecutorTest {
     private static final MemberId SECOND = new MemberId(2);
 
     @TempDir private Path directory;
-    private ClusterSpec spec;
+    private ManagedSpec spec;
     private ClusterPki pki;
 
     @BeforeEach

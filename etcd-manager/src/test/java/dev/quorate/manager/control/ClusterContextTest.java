@@ -13,7 +13,7 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -165,7 +165,7 @@ class ClusterContextTest {
             var meanwhile =
                     new ClusterContext.Subject() {
                         @Override
-                        public ClusterSpec spec() {
+                        public ManagedSpec spec() {
                             return spec;
                         }
 
@@ -214,7 +214,7 @@ class ClusterContextTest {
         return new Request(intent, "it", "ann", Duration.ofMinutes(1));
     }
 
-    private static ClusterSpec spec(Path directory) throws IOException {
+    private static ManagedSpec spec(Path directory) throws IOException {
         return new LocalClusterSpec(FreePorts.of(directory), Set.of())
                 .create("c", 3, EtcdVersion.DEFAULT, directory.resolve("data"));
     }

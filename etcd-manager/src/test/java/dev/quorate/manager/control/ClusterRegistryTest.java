@@ -7,6 +7,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
@@ -34,7 +35,7 @@ class ClusterRegistryTest {
     @TempDir Path directory;
 
     private StateDirectory stateDirectory;
-    private ClusterSpec spec;
+    private ManagedSpec spec;
 
     @BeforeEach
     void setUp() throws IOException {
@@ -101,12 +102,12 @@ class ClusterRegistryTest {
                 .satisfies(refused ->
                         assertThat(refused.remedy()).endsWith("quorate cluster destroy c"));
         try (var cluster = clusters().open("c")) {
-            assertThat(cluster.spec()).isEqualTo(spec);
+            assertThat(cluster.managedSpec()).isEqualTo(spec);
         }
 
         var own = stateDirectory.cluster("c").orElseThrow().pki();
         try (var cluster = clusters().prepare(wanted, "", Optional.of(own))) {
-            assertThat(cluster.spec()).isEqualTo(wanted);
+            assertThat(cluster.managedSpec()).isEqualTo(wanted);
         }
     }
 
@@ -124,10 +125,10 @@ class ClusterRegistryTest {
                     .isThrownBy(() -> clusters().change(cluster, wanted))
                     .withMessageContaining(
                             "host local-2: one of its ports is used by cluster other");
-            assertThat(cluster.spec()).isEqualTo(spec);
+            assertThat(cluster.managedSpec()).isEqualTo(spec);
 
             clusters().change(cluster, spec.withFlags(Map.of()));
-            assertThat(cluster.spec()).isEqualTo(spec.withFlags(Map.of()));
+            assertThat(cluster.managedSpec()).isEqualTo(spec.withFlags(Map.of()));
         }
     }
 
@@ -144,7 +145,7 @@ class ClusterRegistryTest {
         try (var cluster = clusters().open("c")) {
             clusters().change(cluster, wanted);
 
-            assertThat(cluster.spec().hosts()).hasSize(2);
+            assertThat(cluster.managedSpec().hosts()).hasSize(2);
         }
         assertThatExceptionOfType(OperatorException.class)
                 .as("choosing free ports requires all specs")
@@ -186,9 +187,9 @@ class ClusterRegistryTest {
         return new ClusterRegistry(stateDirectory, InstantSource.system(), new Random(1));
     }
 
-    private ClusterSpec prepare() throws IOException {
+    private ManagedSpec prepare() throws IOException {
         try (var cluster = clusters().prepare(spec, "", Optional.empty())) {
-            return cluster.spec();
+            return cluster.managedSpec();
         }
     }
 

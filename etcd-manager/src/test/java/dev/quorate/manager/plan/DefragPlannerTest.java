@@ -14,6 +14,7 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent.Defragment;
 import dev.quorate.manager.plan.model.Shape;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +32,7 @@ class DefragPlannerTest {
     }
 
     private static PlanPreview preview(
-            ClusterSpec spec, Defragment intent, List<String> alarms, int... unused) {
+            ManagedSpec spec, Defragment intent, List<String> alarms, int... unused) {
         var view = THREE.view();
         var hosts =
                 view.hosts().stream()
@@ -108,17 +109,16 @@ class DefragPlannerTest {
         var intent = new Defragment(30, 0, true);
         var spec = THREE.spec(3);
         var small =
-                new ClusterSpec(
+                new ManagedSpec(
                         spec.name(),
                         spec.version(),
                         3,
                         spec.hosts(),
                         new ClusterSpec.EtcdSettings(101L << 20, Map.of()),
                         spec.tls(),
+                        List.of(),
                         spec.replacement(),
-                        spec.backup(),
-                        spec.objectives(),
-                        spec.drills());
+                        spec.policies());
         assertThat(refusal(preview(small, intent, FULL, 0, 0, 0))).isEqualTo(ErrorCode.NOSPACE);
         assertThat(steps(preview(spec, intent, FULL, 0, 0, 0)))
                 .containsExactly("disarm the NOSPACE alarm");

@@ -19,8 +19,8 @@ import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.RemediationState;
 import dev.quorate.manager.plan.model.Shape;
 import dev.quorate.manager.plan.model.WatchedCluster;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;
@@ -266,18 +266,17 @@ class ReplacementPolicyTest {
                 .isEqualTo(ErrorCode.AUTO_REPLACEMENT_DISABLED);
     }
 
-    private static ClusterSpec replacing(ClusterSpec spec, ReplacementSettings settings) {
-        return new ClusterSpec(
+    private static ManagedSpec replacing(ManagedSpec spec, ReplacementSettings settings) {
+        return new ManagedSpec(
                 spec.name(),
                 spec.version(),
                 spec.members(),
                 spec.hosts(),
                 spec.etcd(),
                 spec.tls(),
+                List.of(),
                 settings,
-                spec.backup(),
-                spec.objectives(),
-                spec.drills());
+                spec.policies());
     }
 
     @Test

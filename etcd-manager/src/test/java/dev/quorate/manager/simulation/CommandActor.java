@@ -8,7 +8,7 @@ import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberSettings;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.Role;
 
@@ -26,7 +26,7 @@ record CommandActor(
         ClusterContext context,
         ClusterReconciler.Binaries binaries,
         Intent intent,
-        UnaryOperator<ClusterSpec> change)
+        UnaryOperator<ManagedSpec> change)
         implements Scheduler.ActorBody {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 

@@ -2,7 +2,7 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
@@ -30,7 +30,7 @@ final class ModelStateDirectory {
     private final EnumMap<Role, ModelLocks.Slot> slots = new EnumMap<>(Role.class);
     private final List<ClusterEvent> events = new ArrayList<>();
     private final Map<String, ModelSource.Snapshot> snapshots = new HashMap<>();
-    private ClusterSpec spec;
+    private ManagedSpec spec;
     private ClusterRecord record;
     private Map<MemberId, Long> indexes = Map.of();
     private Map<MemberId, MemberCondition> conditions = Map.of();
@@ -43,23 +43,23 @@ final class ModelStateDirectory {
 
     private record Copy(
             List<Operation> journal,
-            ClusterSpec spec,
+            ManagedSpec spec,
             Optional<Integer> requestedMembers,
             Map<MemberId, Long> indexes,
             Map<MemberId, MemberCondition> conditions,
             Suspensions suspensions) {}
 
-    ModelStateDirectory(ClusterSpec spec, ClusterRecord record) {
+    ModelStateDirectory(ManagedSpec spec, ClusterRecord record) {
         this.spec = spec;
         this.record = record;
     }
 
-    ClusterSpec spec() {
+    ManagedSpec spec() {
         return spec;
     }
 
     /// Writes the spec. Only a command may change it.
-    void write(SimulatedProcess by, ClusterSpec wanted) {
+    void write(SimulatedProcess by, ManagedSpec wanted) {
         if (!wanted.equals(spec) && by.name().startsWith("daemon")) {
             throw new Violation(
                     "member-count-preserved",
@@ -69,7 +69,7 @@ final class ModelStateDirectory {
     }
 
     /// Edits the spec file directly, without a command.
-    void edit(UnaryOperator<ClusterSpec> change) {
+    void edit(UnaryOperator<ManagedSpec> change) {
         spec = change.apply(spec);
     }
 

@@ -1,7 +1,7 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.ClusterRecord;
 
@@ -25,7 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// @param faultPhase the duration of the fault phase
 record Scenario(
         long seed,
-        ClusterSpec spec,
+        ManagedSpec spec,
         boolean bootstrapped,
         int daemons,
         long dbBytes,
@@ -37,7 +37,7 @@ record Scenario(
     static final String NAME = "c";
     static final String INCARNATION = "c-0123456789abcdef";
 
-    private static final Map<String, ClusterSpec> SPECS = new ConcurrentHashMap<>();
+    private static final Map<String, ManagedSpec> SPECS = new ConcurrentHashMap<>();
 
     Scenario {
         schedule = List.copyOf(schedule);
@@ -92,7 +92,7 @@ record Scenario(
     }
 
     /// @param spares the number of spare hosts
-    static ClusterSpec spec(
+    static ManagedSpec spec(
             String version, int members, int spares, ReplacementSettings replacement) {
         var text = new StringBuilder();
         text.append("apiVersion: quorate.dev/v1\nkind: EtcdCluster\nmetadata:\n  name: ")
@@ -110,26 +110,28 @@ record Scenario(
         return with(SPECS.computeIfAbsent(text.toString(), Scenario::read), replacement);
     }
 
-    static ClusterSpec with(ClusterSpec read, ReplacementSettings replacement) {
-        return new ClusterSpec(
+    static ManagedSpec with(ManagedSpec read, ReplacementSettings replacement) {
+        return new ManagedSpec(
                 read.name(),
                 read.version(),
                 read.members(),
                 read.hosts(),
                 read.etcd(),
                 read.tls(),
+                List.of(),
                 replacement,
-                read.backup(),
-                read.objectives(),
-                read.drills());
+                read.policies());
     }
 
-    private static ClusterSpec read(String text) {
+    private static ManagedSpec read(String text) {
         try {
             var file = Files.createTempFile("simulation", ".yaml");
             try {
                 Files.writeString(file, text);
-                return new SpecReader(Path.of("/var/lib/sim/store")).readStored(file).orThrow();
+                return new SpecReader(Path.of("/var/lib/sim/store"))
+                        .readStored(file)
+                        .orThrow()
+                        .requireManaged();
             } finally {
                 Files.delete(file);
             }

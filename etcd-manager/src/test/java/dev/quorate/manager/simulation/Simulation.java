@@ -14,7 +14,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.simulation.Entry.Change;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
@@ -126,7 +126,7 @@ final class Simulation implements AutoCloseable {
                         new ModelClusterState(world, program, world.stateDirectory())),
                 new ClusterContext.Subject() {
                     @Override
-                    public ClusterSpec spec() {
+                    public ManagedSpec spec() {
                         program.enter();
                         return world.stateDirectory().spec();
                     }
@@ -157,7 +157,7 @@ final class Simulation implements AutoCloseable {
     }
 
     /// Starts an operator command.
-    void command(Intent intent, UnaryOperator<ClusterSpec> change) {
+    void command(Intent intent, UnaryOperator<ManagedSpec> change) {
         var program = new SimulatedProcess(world, "command-" + ++commands);
         commandProcesses.add(program);
         program.start(

@@ -1,8 +1,8 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 
 import java.util.ArrayList;
 import java.util.Map;
@@ -47,12 +47,12 @@ record SpecFile(World world) {
     }
 
     /// Changes the member count, if there are enough hosts.
-    static ClusterSpec resized(ClusterSpec spec, int by) {
+    static ManagedSpec resized(ManagedSpec spec, int by) {
         var wanted = spec.members() + by;
         return wanted < 1 || wanted > spec.hosts().size() ? spec : spec.withMembers(wanted);
     }
 
-    private static ClusterSpec otherwise(ClusterSpec spec) {
+    private static ManagedSpec otherwise(ManagedSpec spec) {
         var rules = spec.replacement();
         return Scenario.with(
                 spec.withFlags(Map.of("heartbeat-interval", "200")),

@@ -15,7 +15,7 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.state.LockManager.Role;
@@ -180,7 +180,7 @@ public final class DrillRunner {
                                 new Cluster.Request(
                                         new Intent.Restore(
                                                 cluster.record().incarnation(),
-                                                Placement.initial(cluster.spec())),
+                                                Placement.initial(cluster.managedSpec())),
                                         command,
                                         settings.user(),
                                         settings.timeout()),
@@ -209,7 +209,7 @@ public final class DrillRunner {
             }
         }
 
-        private ClusterSpec spec() throws IOException {
+        private ManagedSpec spec() throws IOException {
             var known =
                     new ClusterRegistry(stateDirectory, settings.clock(), new SecureRandom())
                             .readableSpecs();

@@ -11,6 +11,7 @@ import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 
@@ -66,7 +67,7 @@ public record RestoreVerifier(
         int expected =
                 inPlace
                         ? cluster.record().inPlace().orElseThrow().placements().size()
-                        : cluster.spec().members();
+                        : cluster.managedSpec().members();
         check(
                 view.voters().size() == expected,
                 cluster,
@@ -160,10 +161,12 @@ public record RestoreVerifier(
     }
 
     private static EtcdVersion version(Cluster cluster, MemberView member) throws IOException {
-        return member.answered()
-                .filter(_ -> cluster.isExternal())
-                .flatMap(status -> EtcdVersion.reported(status.version()))
-                .orElse(cluster.spec().version());
+        return cluster.spec()
+                .managed()
+                .map(ManagedSpec::version)
+                .or(() ->
+                        member.answered().flatMap(status -> EtcdVersion.reported(status.version())))
+                .orElse(EtcdVersion.DEFAULT);
     }
 
     private RestoreVerification verifyAfterCompaction(

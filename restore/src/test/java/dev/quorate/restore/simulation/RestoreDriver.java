@@ -59,7 +59,10 @@ final class RestoreDriver {
         pendingTarget = Optional.of(target);
         var clusters = new ClusterRegistry(runDirectory.stateDirectory(), world, ids);
         var spec = RunDirectory.spec(name);
-        clusters.prepare(spec, Restorer.origin(plan), Optional.of(site.cluster().state().pki()))
+        clusters.prepare(
+                        spec.requireManaged(),
+                        Restorer.origin(plan),
+                        Optional.of(site.cluster().state().pki()))
                 .close();
         var home = runDirectory.stateDirectory().cluster(name).orElseThrow();
         if (world.hooks().reusesClusterToken()) {

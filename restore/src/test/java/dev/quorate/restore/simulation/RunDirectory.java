@@ -4,7 +4,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.FanOut;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -60,7 +60,7 @@ final class RunDirectory implements AutoCloseable {
         return new RunDirectory(world, root);
     }
 
-    static ClusterSpec spec(String name) throws IOException {
+    static ManagedSpec spec(String name) throws IOException {
         return new LocalClusterSpec((_, _) -> List.of(new PortPair(20_001, 20_002)), Set.of())
                 .create(name, 1, EtcdVersion.parse(World.VERSION), Path.of("/var/lib/sim", name));
     }

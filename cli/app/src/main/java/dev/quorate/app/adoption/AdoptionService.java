@@ -33,9 +33,9 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.codec.SpecDecoder;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -137,12 +137,13 @@ public record AdoptionService(AppContext app) {
             Optional<StoreAddress> store,
             List<String> recipients)
             throws IOException {
-        var base =
+        var policies =
                 app.clusters()
                         .adoptedSpec(name)
                         .filter(_ -> !external.hosts().isEmpty())
-                        .map(stored -> stored.withExternal(external))
-                        .orElse(SpecDecoder.external(name, external));
+                        .orElseGet(SpecReader::defaults)
+                        .policies();
+        var base = new AdoptedSpec(name, external, policies);
         var spec = recipients.isEmpty() ? base : base.withRecipients(recipients);
         return store.map(spec::withStore).orElse(spec);
     }

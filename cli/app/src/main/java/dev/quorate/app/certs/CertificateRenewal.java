@@ -213,7 +213,10 @@ public final class CertificateRenewal {
         var host = both.getFirst().host();
         var certificates = MemberCertificates.from(cluster.pki());
         certificates.issue(
-                member, StepExecutor.certificateNames(host), cluster.spec().tls(), clock.instant());
+                member,
+                StepExecutor.certificateNames(host),
+                cluster.managedSpec().tls(),
+                clock.instant());
         try {
             cluster.hosts().fenced(lock).installCertificates(host, member, certificates.of(member));
         } catch (IOException | OperatorException failed) {
@@ -230,7 +233,7 @@ public final class CertificateRenewal {
         cluster.pki()
                 .issueClient(
                         ClusterPki.OWN_CLIENT,
-                        cluster.spec().tls().leafValidity(),
+                        cluster.managedSpec().tls().leafValidity(),
                         clock.instant());
         var clientPorts =
                 TlsEndpoint.of(cluster, _ -> {}).stream()

@@ -87,7 +87,7 @@ public record CertificateService(AppContext app) {
                             probed.filter(endpoint -> !endpoint.host().local()).isPresent(),
                             probed.isPresent()
                                     && RenewalPlan.namesDiffer(
-                                            status, cluster.spec().tls().extraNames())));
+                                            status, cluster.managedSpec().tls().extraNames())));
         }
         return new Report(items, skipped);
     }
@@ -138,7 +138,7 @@ public record CertificateService(AppContext app) {
                     cluster.pki()
                             .issueClient(
                                     name,
-                                    cluster.spec().tls().leafValidity(),
+                                    cluster.managedSpec().tls().leafValidity(),
                                     app.clock().instant());
             var files = List.of(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
             if (directory != null) {

@@ -47,7 +47,7 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
             Cluster cluster, Instant now, List<TlsEndpoint> endpoints, boolean all, boolean withOwn)
             throws IOException, InterruptedException {
         var statuses = CertificateStatus.of(cluster.pki(), now);
-        var extraNames = cluster.spec().tls().extraNames();
+        var extraNames = cluster.managedSpec().tls().extraNames();
         var members = new ArrayList<MemberRenewal>();
         // These come first, so that a member that keeps its old certificate stops the renewal
         // before the failure can spread.

@@ -19,6 +19,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
@@ -130,11 +131,13 @@ public record ChangeService(AppContext app) {
     private static Optional<Refuse> versionChange(
             Cluster cluster, Intent intent, ClusterSpec desired) throws IOException {
         var versions = cluster.memberVersions();
-        return intent instanceof Intent.Reconcile && versions.lacks(desired.version())
+        return intent instanceof Intent.Reconcile
+                        && desired instanceof ManagedSpec spec
+                        && versions.lacks(spec.version())
                 ? Optional.of(
                         UpgradePath.notByApplying(
-                                desired,
-                                versions.highest(desired),
+                                spec,
+                                versions.highest(spec),
                                 "$QUORATE_HOME/clusters/%s/cluster.yaml".formatted(cluster.name())))
                 : Optional.empty();
     }
@@ -177,11 +180,12 @@ public record ChangeService(AppContext app) {
                 return ChangeResult.of(
                         cluster.defragment(request, lock, lockTimeout, progress.steps()));
             }
+            var managed = desired.requireManaged();
             if (intent instanceof Intent.Remove(var member) && !desired.equals(current)) {
-                requireNotReplaced(cluster, member, desired);
+                requireNotReplaced(cluster, member, managed);
             }
             cluster.context().requireNoBlockingOperation(intent);
-            var binaries = app.binaries(cluster.memberVersions().highest(desired), progress);
+            var binaries = app.binaries(cluster.memberVersions().highest(managed), progress);
             if (!cluster.spec().equals(desired)) {
                 app.clusters().change(cluster, desired);
             }
@@ -202,7 +206,7 @@ public record ChangeService(AppContext app) {
                 throw desired.equals(current) ? failure : withSpecUpdated(failure, cluster, intent);
             }
             if (intent instanceof Intent.Rollout rollout) {
-                cluster.write(rollout.to().applyTo(cluster.spec()));
+                cluster.write(rollout.to().applyTo(cluster.managedSpec()));
             }
             if (intent instanceof Intent.Reconcile) {
                 dropDrainedHosts(cluster, progress);
@@ -235,7 +239,7 @@ public record ChangeService(AppContext app) {
                                                         + " and keys remain there"));
             }
         }
-        cluster.write(cluster.spec().withHosts(hosts));
+        cluster.write(cluster.managedSpec().withHosts(hosts));
     }
 
     /// Marks a cluster as being destroyed, so that the daemon no longer repairs it even if this
@@ -283,7 +287,7 @@ public record ChangeService(AppContext app) {
 
     /// Fails if the daemon replaced the member during the confirmation prompt. The smaller spec
     /// would then remove a member that the user did not name.
-    private static void requireNotReplaced(Cluster cluster, MemberId member, ClusterSpec desired)
+    private static void requireNotReplaced(Cluster cluster, MemberId member, ManagedSpec desired)
             throws IOException, InterruptedException {
         var others =
                 cluster.observe(AppContext.PROBE_TIMEOUT).voters().stream()

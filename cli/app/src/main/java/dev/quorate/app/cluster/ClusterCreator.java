@@ -19,6 +19,7 @@ import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -56,7 +57,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     ///
     /// @param spec local ports are chosen again when the plan is applied
     /// @param resumes whether an interrupted creation has already taken steps
-    public record Plan(Request request, ClusterSpec spec, boolean resumes) {}
+    public record Plan(Request request, ManagedSpec spec, boolean resumes) {}
 
     /// The steps of a creation, with the etcd version and the hosts of the members.
     public record DryRun(
@@ -128,12 +129,13 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     }
 
     private static Intent intent(Cluster cluster) throws IOException {
-        return new Intent.Create(cluster.record().incarnation(), Placement.initial(cluster.spec()));
+        return new Intent.Create(
+                cluster.record().incarnation(), Placement.initial(cluster.managedSpec()));
     }
 
     /// Returns the spec of an interrupted creation. A creation that was refused before its first
     /// step does not count.
-    private Optional<ClusterSpec> interrupted(ClusterRegistry clusters, String name)
+    private Optional<ManagedSpec> interrupted(ClusterRegistry clusters, String name)
             throws IOException {
         var existing = app.stateDirectory().cluster(name);
         if (existing.isEmpty() || existing.get().record().state() != State.BOOTSTRAPPING) {
@@ -144,12 +146,12 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
             throw inProgress(name, "a restore from %s was interrupted".formatted(origin));
         }
         try (var cluster = clusters.open(name)) {
-            return cluster.hasSteps() ? Optional.of(cluster.spec()) : Optional.empty();
+            return cluster.hasSteps() ? Optional.of(cluster.managedSpec()) : Optional.empty();
         }
     }
 
-    private ClusterSpec spec(
-            ClusterRegistry clusters, Request request, Optional<ClusterSpec> interrupted)
+    private ManagedSpec spec(
+            ClusterRegistry clusters, Request request, Optional<ManagedSpec> interrupted)
             throws IOException {
         var fromFile = request.file();
         if (interrupted.isPresent()) {
@@ -173,7 +175,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
             return started;
         }
         if (fromFile.isPresent()) {
-            return fromFile.get();
+            return fromFile.get().requireManaged();
         }
         return new LocalClusterSpec(app.ports(), LocalClusterSpec.portsOf(clusters.specs()))
                 .create(

@@ -14,6 +14,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -83,7 +84,7 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
             throws IOException, InterruptedException {
         var view = cluster.observe(AppContext.PROBE_TIMEOUT);
         var desired =
-                LocalHostAllocator.withRoomFor(app, cluster.spec(), view, voters)
+                LocalHostAllocator.withRoomFor(app, cluster.managedSpec(), view, voters)
                         .withMembers(voters);
         return changes.plan(
                 cluster,
@@ -190,8 +191,9 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
                 cluster.knownMembers().members().stream()
                         .flatMap(member -> member.version().flatMap(EtcdVersion::reported).stream())
                         .findFirst();
-        return app.binaries(
-                reported.map(EtcdVersion::runnable).orElse(cluster.spec().version()), progress);
+        var version =
+                cluster.spec().managed().map(ManagedSpec::version).orElse(EtcdVersion.DEFAULT);
+        return app.binaries(reported.map(EtcdVersion::runnable).orElse(version), progress);
     }
 
     /// Returns the directory of the etcdctl that matches the cluster's version, and installs it if

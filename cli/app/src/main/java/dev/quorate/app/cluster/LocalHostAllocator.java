@@ -2,8 +2,8 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.app.AppContext;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 
@@ -55,7 +55,7 @@ public final class LocalHostAllocator {
 
     /// Returns the spec with enough hosts for `members` members. A spec with remote hosts is
     /// returned unchanged.
-    static ClusterSpec withRoomFor(AppContext app, ClusterSpec spec, ClusterView view, int members)
+    static ManagedSpec withRoomFor(AppContext app, ManagedSpec spec, ClusterView view, int members)
             throws IOException {
         var missing = members - usableHosts(view);
         if (missing <= 0 || !spec.hosts().stream().allMatch(HostSpec::local)) {
@@ -85,7 +85,7 @@ public final class LocalHostAllocator {
     /// Returns the spec with one more host than members, for a replacement that cannot use the old
     /// member's host. The host that is freed serves the next replacement. A spec with user-chosen
     /// addresses or data directories is returned unchanged.
-    static ClusterSpec withSpare(AppContext app, ClusterSpec spec, ClusterView view)
+    static ManagedSpec withSpare(AppContext app, ManagedSpec spec, ClusterView view)
             throws IOException {
         var stateRoot = app.stateDirectory().root();
         return spec.hosts().stream()

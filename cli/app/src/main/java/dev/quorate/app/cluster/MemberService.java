@@ -8,8 +8,8 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.Journal.Operation;
 
 import org.jspecify.annotations.Nullable;
@@ -105,7 +105,7 @@ public record MemberService(AppContext app, ChangeService changes) {
     /// perhaps the cluster, already counts its voter, so a second one must not be added.
     private static Optional<Operation> interruptedAdd(Cluster cluster, String command)
             throws IOException {
-        var members = cluster.spec().members();
+        var members = cluster.managedSpec().members();
         return cluster.state().journal().operations().reversed().stream()
                 .filter(Operation::planned)
                 .filter(operation -> !(operation.intent() instanceof Intent.Repair))
@@ -116,9 +116,9 @@ public record MemberService(AppContext app, ChangeService changes) {
                 .filter(last -> !last.closed() || last.endedBy().equals(ClusterReconciler.USER));
     }
 
-    private ClusterSpec withOneMoreVoter(Cluster cluster, @Nullable String host)
+    private ManagedSpec withOneMoreVoter(Cluster cluster, @Nullable String host)
             throws IOException, InterruptedException {
-        var spec = cluster.spec();
+        var spec = cluster.managedSpec();
         if (host != null) {
             MemberHosts.requireInSpec(cluster, host);
         }
@@ -167,9 +167,13 @@ public record MemberService(AppContext app, ChangeService changes) {
             return changes.plan(cluster, intent, command);
         }
         // The spec's count includes a member that is being replaced and currently has no vote.
-        var members = Math.max(MemberHosts.voters(view, cluster.name()), cluster.spec().members());
+        var members =
+                Math.max(MemberHosts.voters(view, cluster.name()), cluster.managedSpec().members());
         return changes.plan(
-                cluster, intent, cluster.spec().withMembers(Math.max(1, members - 1)), command);
+                cluster,
+                intent,
+                cluster.managedSpec().withMembers(Math.max(1, members - 1)),
+                command);
     }
 
     /// Plans replacing a member. An interrupted replacement of the same member resumes, even if the
@@ -211,7 +215,7 @@ public record MemberService(AppContext app, ChangeService changes) {
                 host == null && (old.healthy() || old.host().filter(HostView::reusable).isEmpty());
         var desired =
                 needsSpare
-                        ? LocalHostAllocator.withSpare(app, cluster.spec(), view)
+                        ? LocalHostAllocator.withSpare(app, cluster.managedSpec(), view)
                         : cluster.spec();
         return changes.plan(cluster, new Intent.Replace(old.member().id(), onto), desired, command);
     }

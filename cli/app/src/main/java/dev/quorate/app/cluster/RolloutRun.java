@@ -61,7 +61,9 @@ record RolloutRun(AppContext app, ChangeService changes) {
                         cluster,
                         request,
                         plan.current(),
-                        plan.desired().withEtcd(plan.current().etcd()),
+                        plan.desired()
+                                .requireManaged()
+                                .withEtcd(plan.current().requireManaged().etcd()),
                         timeouts.lock(),
                         progress);
         if (!rollout.upgrade()) {
@@ -154,7 +156,7 @@ record RolloutRun(AppContext app, ChangeService changes) {
             Cluster cluster, Rollout rollout, ClusterSpec before, OperatorException failure)
             throws IOException {
         if (failure.code() == ErrorCode.ROLLOUT_REVERTED) {
-            cluster.write(rollout.from().applyTo(before));
+            cluster.write(rollout.from().applyTo(before.requireManaged()));
             var undo =
                     rollout.upgrade()
                             ? UpgradePath.command(cluster.name(), rollout.from().version())

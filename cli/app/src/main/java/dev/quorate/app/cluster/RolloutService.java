@@ -19,8 +19,8 @@ import dev.quorate.manager.plan.model.Intent.Rollout;
 import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.install.KnownFlags;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdFlag;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.FlagNames;
@@ -55,7 +55,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
             Optional<String> overrideReason,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var spec = cluster.spec();
+        var spec = cluster.managedSpec();
         var view = cluster.observe(AppContext.PROBE_TIMEOUT);
         var versions = versions(cluster, view);
         // The last member may still fail after all have been started with the target.
@@ -139,7 +139,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
                     .ifPresent(versions::add);
         }
         return versions.isEmpty()
-                ? new TreeSet<>(List.of(started.highest(cluster.spec())))
+                ? new TreeSet<>(List.of(started.highest(cluster.managedSpec())))
                 : versions;
     }
 
@@ -171,7 +171,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
 
     /// Also finds the target's binaries, so that a version that does not exist fails here.
     public Optional<Refuse> removedFlags(
-            ClusterSpec spec, EtcdVersion target, ProgressListener progress)
+            ManagedSpec spec, EtcdVersion target, ProgressListener progress)
             throws IOException, InterruptedException {
         var known =
                 new FlagNames(
@@ -238,7 +238,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
     }
 
     private static ChangePlan refused(
-            Cluster cluster, Rollout intent, ClusterSpec current, String command, Refuse refusal) {
+            Cluster cluster, Rollout intent, ManagedSpec current, String command, Refuse refusal) {
         return new ChangePlan(
                 cluster,
                 intent,
@@ -257,8 +257,9 @@ public record RolloutService(AppContext app, ChangeService changes) {
     ChangePlan withFlags(ChangePlan apply, String command)
             throws IOException, InterruptedException {
         var cluster = apply.cluster();
-        var desired = apply.desired();
-        var changed = !desired.etcd().equals(apply.current().etcd());
+        var current = apply.current().requireManaged();
+        var desired = apply.desired().requireManaged();
+        var changed = !desired.etcd().equals(current.etcd());
         if (apply.preview().steps().isEmpty() && apply.preview().end() instanceof Refuse) {
             return apply;
         }
@@ -276,7 +277,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
         }
         var previous =
                 changed
-                        ? apply.current().etcd()
+                        ? current.etcd()
                         : lastStarted(cluster, drifted.get()).orElse(desired.etcd());
         var intent =
                 new Rollout(
@@ -286,7 +287,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
                         false);
         var mixed = mixed(cluster, versions, "change etcd flags");
         if (mixed.isPresent()) {
-            return refused(cluster, intent, apply.current(), command, mixed.get());
+            return refused(cluster, intent, current, command, mixed.get());
         }
         var plan = changes.plan(cluster, intent, desired, command);
         if (plan.preview().end() instanceof Refuse) {

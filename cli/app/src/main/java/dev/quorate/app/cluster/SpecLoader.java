@@ -12,6 +12,7 @@ import dev.quorate.manager.release.install.KnownFlags;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.spec.codec.SpecWriter;
@@ -31,17 +32,17 @@ import java.util.Optional;
 public record SpecLoader(AppContext app, ProgressListener progress) {
 
     /// Reads the spec of a restored cluster, which inherits omitted settings from its source.
-    public ClusterSpec readForRestore(Path file, Optional<ClusterSpec> source)
+    public ManagedSpec readForRestore(Path file, Optional<ClusterSpec> source)
             throws IOException, InterruptedException {
         var reader = LocalHostAllocator.reader(app);
         var spec = read(file, source.map(reader::inheriting).orElse(reader), List.of());
-        if (spec.external().isPresent()) {
+        if (!(spec instanceof ManagedSpec managed)) {
             throw notApplicable(
                     "%s describes an external cluster, which Quorate cannot create".formatted(file),
                     "use --to-file instead, and restore the file as `quorate dr runbook`"
                             + " describes");
         }
-        return spec;
+        return managed;
     }
 
     /// Reads the spec of a new managed or external cluster.
@@ -53,7 +54,9 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
     public ClusterSpec readChange(Path file, Cluster cluster)
             throws IOException, InterruptedException {
         var desired = readMove(file, cluster);
-        return cluster.isExternal() ? desired : withOccupiedHosts(file, desired, cluster);
+        return desired instanceof ManagedSpec managed
+                ? withOccupiedHosts(file, managed, cluster)
+                : desired;
     }
 
     /// Like [#readChange], but allows any change of the hosts, because all members are replaced.
@@ -81,17 +84,19 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
                     "start from a copy of " + cluster.state().specFile());
         }
         var versions = cluster.memberVersions();
-        if (versions.byMember().isEmpty()
-                ? !desired.version().equals(current.version())
-                : versions.lacks(desired.version())) {
-            var refusal = UpgradePath.notByApplying(desired, versions.highest(current), file);
+        if (desired instanceof ManagedSpec next
+                && current instanceof ManagedSpec now
+                && (versions.byMember().isEmpty()
+                        ? !next.version().equals(now.version())
+                        : versions.lacks(next.version()))) {
+            var refusal = UpgradePath.notByApplying(next, versions.highest(now), file);
             throw notApplicable(refusal.problem(), refusal.remedy());
         }
         return desired;
     }
 
     /// Keeps an omitted host in the spec, as draining, until its member has moved.
-    private ClusterSpec withOccupiedHosts(Path file, ClusterSpec desired, Cluster cluster)
+    private ManagedSpec withOccupiedHosts(Path file, ManagedSpec desired, Cluster cluster)
             throws IOException, InterruptedException {
         var current = cluster.spec();
         if (desired.hosts().containsAll(current.hosts())) {
@@ -137,11 +142,11 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
                     "warning: backups will be uploaded unencrypted over HTTP; use an https endpoint"
                             + " or set backup.encryption.recipients");
         }
-        if (spec.etcd().flags().isEmpty()) {
+        if (!(spec instanceof ManagedSpec managed) || managed.etcd().flags().isEmpty()) {
             return spec;
         }
-        var flags = new KnownFlags(app.machine()).of(app.binaries(spec.version(), progress));
-        return reader.withKnownFlags(new FlagNames(spec.version(), flags)).read(file).orThrow();
+        var flags = new KnownFlags(app.machine()).of(app.binaries(managed.version(), progress));
+        return reader.withKnownFlags(new FlagNames(managed.version(), flags)).read(file).orThrow();
     }
 
     private static boolean uploadsUnencrypted(BackupSettings backup) {

@@ -71,7 +71,7 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
                 throw ErrorCode.NOT_APPLICABLE.error(
                         "cluster \"%s\" runs binaries that Quorate has installed"
                                 .formatted(cluster.name()),
-                        "quorate etcd install " + cluster.spec().version());
+                        "quorate etcd install " + cluster.managedSpec().version());
             }
             return EtcdReleaseService.installed(new ExternalBinaries(app, cluster).copy(progress));
         }

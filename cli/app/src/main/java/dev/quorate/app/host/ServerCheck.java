@@ -101,7 +101,7 @@ public record ServerCheck(AppContext app, Servers servers) {
     public void requireForNewCluster(ProgressListener progress)
             throws IOException, InterruptedException {
         var first =
-                Placement.initial(servers.spec()).stream()
+                Placement.initial(servers.spec().requireManaged()).stream()
                         .map(placement -> placement.host())
                         .toList();
         require(probes(host -> first.contains(host.name()), _ -> false), progress);
@@ -183,7 +183,7 @@ public record ServerCheck(AppContext app, Servers servers) {
         // A missing binary must not stop the operation after a learner was added.
         for (var platform : targets.stream().map(ServerProbe::platform).distinct().toList()) {
             if (!platform.equals(app.machine().platform())) {
-                app.binaries(servers.spec().version(), platform, progress);
+                app.binaries(servers.spec().requireManaged().version(), platform, progress);
             }
         }
         progress.note(

@@ -7,6 +7,7 @@ import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StateDirectory;
 import dev.quorate.restore.RestoreRates;
@@ -45,9 +46,11 @@ public record InventoryService(
             var catalog = opened.repository().catalog();
             var log = opened.log(cluster).catalog();
             var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
+            // An external cluster is restored to a file.
+            int members = cluster.spec().managed().map(ManagedSpec::members).orElse(0);
             var restore =
                     chain.isPresent()
-                            ? estimateRestoreTime(chain.get(), opened, cluster.spec().members())
+                            ? estimateRestoreTime(chain.get(), opened, members)
                             : Optional.<Duration>empty();
             RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());

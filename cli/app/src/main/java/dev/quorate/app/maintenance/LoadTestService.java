@@ -17,6 +17,7 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.ManagedSpec;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -68,7 +69,10 @@ public record LoadTestService(ChangeService changes) {
                     status);
         }
         var growth = (Workload.KEYS + rate * duration.toSeconds() / 2) * PUT_BYTES;
-        var quota = cluster.isExternal() ? externalQuota : cluster.spec().etcd().quotaBytes();
+        var quota =
+                cluster.spec() instanceof ManagedSpec spec
+                        ? spec.etcd().quotaBytes()
+                        : externalQuota;
         var size =
                 view.answers().stream()
                         .mapToLong(

@@ -5,6 +5,7 @@ import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -22,9 +23,8 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
     /// Returns the spec with the size and the version of the running cluster. The size is never
     /// reduced, because a member may be missing only until it is replaced.
     ClusterSpec alignedSpec() {
-        var spec = status.spec();
-        if (cluster.isExternal() || !status.confirmed()) {
-            return spec;
+        if (!(status.spec() instanceof ManagedSpec spec) || !status.confirmed()) {
+            return status.spec();
         }
         var voters = Math.min(status.quorum().voters(), spec.hosts().size());
         return status.members().stream()
@@ -66,9 +66,8 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
     ///
     /// @param later a trusted `cluster.json` that is newer than the escrow
     List<String> warnings(Optional<ClusterManifest> later) throws IOException {
-        var spec = status.spec();
         var warnings = new ArrayList<String>();
-        if (cluster.isExternal()) {
+        if (!(status.spec() instanceof ManagedSpec spec)) {
             return warnings;
         }
         for (var member : status.members()) {

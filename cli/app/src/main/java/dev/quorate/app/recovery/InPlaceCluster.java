@@ -20,6 +20,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.Incarnations;
@@ -77,7 +78,9 @@ record InPlaceCluster(
                         options.skipUnreachable(),
                         progress.steps());
         DataTarget target;
-        if (cluster.isExternal()) {
+        if (spec instanceof ManagedSpec managed) {
+            target = new ManagedTarget(cluster.context(), managed, run);
+        } else {
             try (var _ = progress.task("Reading the manifests on the nodes")) {
                 target =
                         new KubeadmTarget(
@@ -87,8 +90,6 @@ record InPlaceCluster(
                                 app.clock(),
                                 progress::note);
             }
-        } else {
-            target = new ManagedTarget(cluster.context(), spec, run);
         }
         var backedUp =
                 QuorumStarter.hasQuorum(view) ? Set.<String>of() : backedUp(app, cluster, options);
@@ -220,7 +221,7 @@ record InPlaceCluster(
     ///
     /// @param restored the etcd version that the new data needs
     List<String> specChanges(EtcdVersion restored) throws IOException, InterruptedException {
-        if (handle.isExternal()) {
+        if (!(spec instanceof ManagedSpec managed)) {
             return List.of();
         }
         var notes = new ArrayList<String>();
@@ -228,7 +229,7 @@ record InPlaceCluster(
             notes.add(
                     "etcd %s cannot read this backup, so the cluster and its spec are changed to etcd %s."
                             .formatted(version, restored));
-            var flags = service.rollouts().removedFlags(spec, restored, progress);
+            var flags = service.rollouts().removedFlags(managed, restored, progress);
             refuseIf(
                     flags.map(removed ->
                             new Refuse(
@@ -237,10 +238,10 @@ record InPlaceCluster(
                                             + removed.problem(),
                                     "quorate cluster apply -f FILE -c %s  # without these flags; or restore a later point"
                                             .formatted(handle.name()))));
-        } else if (!version.equals(spec.version())) {
+        } else if (!version.equals(managed.version())) {
             notes.add(
                     "The members last ran etcd %s, so the spec is changed from %s to that version."
-                            .formatted(version, spec.version()));
+                            .formatted(version, managed.version()));
         }
         var changes =
                 SpecDiff.between(stored, spec).stream()

@@ -15,6 +15,7 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.LockManager.Role;
@@ -109,16 +110,13 @@ record InPlaceRun(InPlaceCluster cluster) {
                                 served && QuorumStarter.hasQuorum(view)
                                         ? save()
                                         : Optional.<String>empty();
-                        if (!handle.isExternal()) {
+                        if (cluster.spec() instanceof ManagedSpec spec) {
                             Restorer.keepAccess(
                                     handle, restore.point().chain().base().manifest(), clock);
                             replacement.lock().check();
                             cluster.app()
                                     .clusters()
-                                    .change(
-                                            handle,
-                                            cluster.spec()
-                                                    .withVersion(source.binaries().version()));
+                                    .change(handle, spec.withVersion(source.binaries().version()));
                         }
                         return saved;
                     },
@@ -193,7 +191,7 @@ record InPlaceRun(InPlaceCluster cluster) {
                         .map(HostView::spec)
                         .toList();
         if (kept.size() < view.hosts().size()) {
-            cluster.handle().write(cluster.handle().spec().withHosts(kept));
+            cluster.handle().write(cluster.handle().managedSpec().withHosts(kept));
         }
     }
 

@@ -82,7 +82,7 @@ public record QuorumStarter(
                                             || host.answered().isPresent())
                             .count();
             if (hasQuorum(view)
-                    || alive <= cluster.spec().members() / 2
+                    || alive <= cluster.managedSpec().members() / 2
                     || System.nanoTime() - deadline > 0) {
                 return hasQuorum(view);
             }

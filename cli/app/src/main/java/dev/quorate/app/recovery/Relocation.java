@@ -30,7 +30,10 @@ record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressL
     /// Returns the new spec. Hosts that the file omits stay in it as draining, so that their
     /// members are read and stopped.
     ClusterSpec spec(Optional<Path> file) throws IOException, InterruptedException {
-        var stored = cluster.spec();
+        if (file.isEmpty() && cluster.isExternal()) {
+            return cluster.spec();
+        }
+        var stored = cluster.managedSpec();
         if (file.isEmpty()) {
             // The spec may be from before the cluster grew. An even count is a replacement in
             // progress.
@@ -43,8 +46,8 @@ record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressL
             members = Math.min(Math.max(members, before.voters().size()), stored.hosts().size());
             return stored.withMembers(Math.max(stored.members(), members - (members + 1) % 2));
         }
-        cluster.requireManaged();
-        var wanted = new SpecLoader(app, progress).readMove(file.get(), cluster);
+
+        var wanted = new SpecLoader(app, progress).readMove(file.get(), cluster).requireManaged();
         new ServerCheck(app, new Servers(wanted, file.get())).requireLogins(stored, progress);
         var after = cluster.observe(wanted, AppContext.PROBE_TIMEOUT);
         var hosts = new ArrayList<>(wanted.hosts());

@@ -13,6 +13,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.replace.TargetReport.Copy;
 import dev.quorate.manager.replace.TargetReport.Data;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rescue.BackupComparison;
 import dev.quorate.restore.rescue.Rescue;
@@ -155,7 +156,9 @@ final class Survivors implements Closeable {
         int members = ranked.isEmpty() ? 0 : ranked.getFirst().members().size();
         majority =
                 2 * related.stream().filter(directory -> directory.log().complete()).count()
-                        > (members > 0 ? members : cluster.stored().members());
+                        > (members > 0
+                                ? members
+                                : cluster.stored().managed().map(ManagedSpec::members).orElse(0));
         var sources = new ArrayList<RecoverySource>();
         for (var directory : ranked) {
             var copy = copy(directory);

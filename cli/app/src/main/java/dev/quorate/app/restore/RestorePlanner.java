@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.app.AppContext;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RestoreCheckpoint;
@@ -21,7 +21,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
     /// An interrupted restore and the spec that it started with.
     ///
     /// @param begun whether a step has run; until then, the spec may still be replaced
-    record Unfinished(ClusterSpec spec, boolean begun, Optional<RestoreCheckpoint> checkpoint) {}
+    record Unfinished(ManagedSpec spec, boolean begun, Optional<RestoreCheckpoint> checkpoint) {}
 
     Optional<Unfinished> unfinished(String name) throws IOException {
         var state = app.stateDirectory().cluster(name);
@@ -31,7 +31,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
         try (var cluster = app.clusters().open(name)) {
             return Optional.of(
                     new Unfinished(
-                            cluster.spec(),
+                            cluster.managedSpec(),
                             cluster.hasSteps(),
                             RestoreCheckpoint.read(cluster.state())));
         }
@@ -95,7 +95,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
     }
 
     /// Returns the plan for the etcd version in the spec.
-    static RestorePlan forSpec(ClusterSpec spec, RestorePlan plan) {
+    static RestorePlan forSpec(ManagedSpec spec, RestorePlan plan) {
         var options = plan.options();
         return new RestorePlan(
                 plan.point(),

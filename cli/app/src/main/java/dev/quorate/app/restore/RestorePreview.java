@@ -9,6 +9,7 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.RestoreRates;
@@ -53,7 +54,7 @@ public sealed interface RestorePreview {
             @JsonIgnore RestorePlan plan,
             @JsonIgnore int members,
             @JsonIgnore Optional<ClusterSpec> source,
-            @JsonIgnore Optional<ClusterSpec> spec,
+            @JsonIgnore Optional<ManagedSpec> spec,
             @JsonIgnore Optional<InspectionSkipped> inspectionSkipped)
             implements RestorePreview {
         static Reachable of(
@@ -61,7 +62,7 @@ public sealed interface RestorePreview {
                 RestorePlan plan,
                 int members,
                 Optional<ClusterSpec> source,
-                Optional<ClusterSpec> spec,
+                Optional<ManagedSpec> spec,
                 RestoreRates.Estimate estimate,
                 Optional<RestoreContents> contents,
                 Optional<InspectionSkipped> skipped) {

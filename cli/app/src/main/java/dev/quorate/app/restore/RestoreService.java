@@ -18,6 +18,7 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.RestoreRates;
@@ -56,7 +57,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
         var point = resolution.orThrow();
         var planner = new RestorePlanner(app, request);
         var plan = planner.plan(sources, point);
-        var spec = Optional.<ClusterSpec>empty();
+        var spec = Optional.<ManagedSpec>empty();
         if (request.destination() instanceof NewCluster cluster) {
             spec = Optional.of(spec(cluster, sources, plan, progress));
             plan = RestorePlanner.forSpec(spec.get(), plan);
@@ -106,7 +107,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
         return name;
     }
 
-    private ClusterSpec spec(
+    private ManagedSpec spec(
             NewCluster cluster, RestoreSources sources, RestorePlan plan, ProgressListener progress)
             throws IOException, InterruptedException {
         // A store in the spec of a lost manager may be lost too, or need other options here.
@@ -198,7 +199,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
             RestoreRequest request,
             RestoreSources sources,
             RestorePlan plan,
-            Optional<ClusterSpec> spec,
+            Optional<ManagedSpec> spec,
             Optional<RestoreContents> contents,
             Optional<InspectionSkipped> skipped)
             throws IOException {
@@ -207,8 +208,10 @@ public record RestoreService(AppContext app, BackupScope scope) {
         int members =
                 request.destination() instanceof RestoreRequest.InPlace cluster
                         ? cluster.members()
-                        : (request.destination() instanceof Undecided ? source : spec)
-                                .map(ClusterSpec::members)
+                        : (request.destination() instanceof Undecided
+                                        ? source.flatMap(ClusterSpec::managed)
+                                        : spec)
+                                .map(ManagedSpec::members)
                                 .orElse(0);
         var estimate =
                 RestoreRates.read(scope.stateDirectory().root())

@@ -12,6 +12,7 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.release.install.KnownFlags;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -33,15 +34,17 @@ record RestoredSpec(
     /// Reads or generates the spec.
     ///
     /// @param source empty if the source's spec is unknown
-    ClusterSpec build(Optional<ClusterSpec> source) throws IOException, InterruptedException {
-        var inherited = source.map(spec -> spec.withFlags(flags(spec)));
+    ManagedSpec build(Optional<ClusterSpec> source) throws IOException, InterruptedException {
+        var inherited =
+                source.map(
+                        spec -> spec instanceof ManagedSpec own ? own.withFlags(flags(own)) : spec);
         return withUsableStore(
                 cluster.specFile().isPresent()
                         ? read(cluster.specFile().get(), inherited)
                         : generate(inherited));
     }
 
-    private ClusterSpec read(Path file, Optional<ClusterSpec> source)
+    private ManagedSpec read(Path file, Optional<ClusterSpec> source)
             throws IOException, InterruptedException {
         var spec = new SpecLoader(app, progress).readForRestore(file, source);
         if (!spec.name().equals(cluster.name())) {
@@ -54,7 +57,7 @@ record RestoredSpec(
         return spec;
     }
 
-    private ClusterSpec generate(Optional<ClusterSpec> source)
+    private ManagedSpec generate(Optional<ClusterSpec> source)
             throws IOException, InterruptedException {
         var version = plan.options().version();
         var defaults = local(version);
@@ -66,7 +69,8 @@ record RestoredSpec(
         }
         var spec = generated.inheriting(source.get());
         if (version.minor() == RestorePlanner.backupVersion(plan.point()).minor()
-                && version.minor() == source.get().version().minor()) {
+                && source.get().managed().stream()
+                        .allMatch(old -> old.version().minor() == version.minor())) {
             return spec;
         }
         // etcd exits on a flag that its version has removed. The plan shows the difference.
@@ -76,7 +80,7 @@ record RestoredSpec(
     }
 
     /// Returns a default spec with ports that are free now.
-    ClusterSpec local(EtcdVersion version) throws IOException {
+    ManagedSpec local(EtcdVersion version) throws IOException {
         return new LocalClusterSpec(app.ports(), LocalClusterSpec.portsOf(app.clusters().specs()))
                 .create(
                         cluster.name(),
@@ -86,7 +90,7 @@ record RestoredSpec(
     }
 
     /// Auto-compaction would remove the history that `--keep-history` preserves.
-    private Map<String, String> flags(ClusterSpec spec) {
+    private Map<String, String> flags(ManagedSpec spec) {
         var flags = new HashMap<>(spec.etcd().flags());
         flags.keySet()
                 .removeIf(name ->
@@ -96,7 +100,7 @@ record RestoredSpec(
 
     /// Makes sure that the cluster can take backups. In the state directory, another store is
     /// chosen if necessary.
-    private ClusterSpec withUsableStore(ClusterSpec spec) throws IOException {
+    private ManagedSpec withUsableStore(ManagedSpec spec) throws IOException {
         var state = app.stateDirectory();
         var address = spec.backup().store().orElse(new StoreAddress.Directory(state.store()));
         if (!belongsToAnotherCluster(address)) {

@@ -2,9 +2,11 @@ package dev.quorate.app.restore;
 
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.net.URI;
@@ -57,20 +59,21 @@ final class Runbook {
                 "",
                 "| | |",
                 "|---|---|",
-                spec.external()
-                        .map(external ->
-                                "| etcd | external (%s), %s |"
-                                        .formatted(
-                                                external.installation().label(),
-                                                external.endpoints().stream()
-                                                        .map(URI::toString)
-                                                        .collect(Collectors.joining(", "))))
-                        .orElse(
-                                "| etcd | %s, %s, quorum %d |"
-                                        .formatted(
-                                                spec.version(),
-                                                Text.count(spec.members(), "voter"),
-                                                spec.members() / 2 + 1)),
+                switch (spec) {
+                    case AdoptedSpec(_, var external, _) ->
+                            "| etcd | external (%s), %s |"
+                                    .formatted(
+                                            external.installation().label(),
+                                            external.endpoints().stream()
+                                                    .map(URI::toString)
+                                                    .collect(Collectors.joining(", ")));
+                    case ManagedSpec own ->
+                            "| etcd | %s, %s, quorum %d |"
+                                    .formatted(
+                                            own.version(),
+                                            Text.count(own.members(), "voter"),
+                                            own.members() / 2 + 1);
+                },
                 facts.sharedState()
                         .map("| Shared state | `%s` |"::formatted)
                         .orElse("| State directory | `%s` |".formatted(facts.stateRoot())),

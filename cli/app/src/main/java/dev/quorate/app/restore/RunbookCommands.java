@@ -3,6 +3,7 @@ package dev.quorate.app.restore;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.HostPath;
@@ -121,7 +122,7 @@ record RunbookCommands(RunbookFacts facts) {
     /// data directories, so that it fits next to the old members, and no hook or extra names, so
     /// that no client moves to it by accident.
     List<String> writeSuccessorSpec() {
-        var spec = facts.spec();
+        var spec = facts.spec().requireManaged();
         var hosts =
                 spec.hosts().stream()
                         .filter(host -> !host.draining())
@@ -138,18 +139,16 @@ record RunbookCommands(RunbookFacts facts) {
                         .toList();
         var tls = new ClusterSpec.TlsSettings(spec.tls().leafValidity(), spec.tls().caValidity());
         var next =
-                new ClusterSpec(
-                                successor(),
-                                spec.version(),
-                                members(),
-                                hosts,
-                                spec.etcd(),
-                                tls,
-                                spec.replacement(),
-                                spec.backup(),
-                                spec.objectives(),
-                                spec.drills())
-                        .withDefrag(spec.defrag());
+                new ManagedSpec(
+                        successor(),
+                        spec.version(),
+                        members(),
+                        hosts,
+                        spec.etcd(),
+                        tls,
+                        List.of(),
+                        spec.replacement(),
+                        spec.policies());
         return List.of(
                 "cat > %s <<'EOF'".formatted(successorFile()),
                 SpecWriter.yaml(next).strip(),

@@ -12,6 +12,7 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateStore;
 
@@ -110,10 +111,8 @@ public record RunbookService(AppContext app) {
                         .map(member -> member.member().name())
                         .filter(name -> !name.isEmpty())
                         .toList();
-        return names.isEmpty()
-                ? Placement.initial(cluster.spec()).stream()
-                        .map(placement -> placement.member())
-                        .toList()
+        return names.isEmpty() && cluster.spec() instanceof ManagedSpec spec
+                ? Placement.initial(spec).stream().map(placement -> placement.member()).toList()
                 : names;
     }
 }

@@ -11,6 +11,7 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -104,14 +105,16 @@ final class Availability {
                                             ? "quorate cluster defrag -c " + spec.name()
                                             : repair));
         }
-        if (view.membership().isPresent() && quorum.voters() < spec.members()) {
+        if (spec instanceof ManagedSpec managed
+                && view.membership().isPresent()
+                && quorum.voters() < managed.members()) {
             conditions.add(
                     Condition.of(
                                     Type.MEMBERS_MISSING,
                                     "the cluster has %s, the spec requires %d"
                                             .formatted(
                                                     Text.count(quorum.voters(), "voter"),
-                                                    spec.members()))
+                                                    managed.members()))
                             .withRemedy(repair));
         }
         var unknown =

@@ -1,6 +1,7 @@
 package dev.quorate.app.status;
 
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 
 import java.time.Instant;
 import java.util.Comparator;
@@ -57,8 +58,8 @@ public record ClusterStatus(
     /// Returns the etcd version in the spec or, for an external cluster, those that its members
     /// report.
     public String etcdVersion() {
-        return spec().external().isEmpty()
-                ? spec().version().toString()
+        return spec() instanceof ManagedSpec managed
+                ? managed.version().toString()
                 : members.stream()
                         .flatMap(member -> member.version().stream())
                         .distinct()

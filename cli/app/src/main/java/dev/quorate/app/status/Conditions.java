@@ -11,8 +11,8 @@ import dev.quorate.manager.plan.RestoreSuggestion;
 import dev.quorate.manager.plan.UpgradePath;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
-import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -98,7 +98,9 @@ public final class Conditions {
                                     "quorate cluster apply -c %s  # stops them and quarantines their data"
                                             .formatted(spec.name())));
         }
-        rollout(state, spec, view).ifPresent(conditions::add);
+        if (spec instanceof ManagedSpec managed) {
+            rollout(state, managed, view).ifPresent(conditions::add);
+        }
         conditions.addAll(new RiskConditions(state, spec, view).all());
         conditions.addAll(recovery.conditions());
         // Only a restore raises the revision this far.
@@ -119,9 +121,11 @@ public final class Conditions {
                 .min(Comparator.comparing(Usable::notAfter))
                 .filter(_ -> invalid.isEmpty())
                 .flatMap(first ->
-                        spec.external().isPresent()
-                                ? expiring(spec, first)
-                                : certificate(spec, first.notAfter(), recovery.now()))
+                        switch (spec) {
+                            case AdoptedSpec adopted -> expiring(adopted, first);
+                            case ManagedSpec managed ->
+                                    certificate(managed, first.notAfter(), recovery.now());
+                        })
                 .ifPresent(conditions::add);
         EndpointsHook.failure(spec, state)
                 .ifPresent(failed ->
@@ -166,7 +170,7 @@ public final class Conditions {
 
     /// Reports an upgrade or a change of flags that has reached only some of the members.
     private static Optional<Condition> rollout(
-            StoredClusterState state, ClusterSpec spec, ClusterView view) throws IOException {
+            StoredClusterState state, ManagedSpec spec, ClusterView view) throws IOException {
         var running =
                 view.members().stream()
                         .flatMap(member -> member.host().stream())
@@ -240,7 +244,7 @@ public final class Conditions {
 
     /// Warns when a quarter of the lifetime is left. The daemon renews at one third, so the renewal
     /// is overdue by then.
-    private static Optional<Condition> certificate(ClusterSpec spec, Instant expiry, Instant now) {
+    private static Optional<Condition> certificate(ManagedSpec spec, Instant expiry, Instant now) {
         var overdue = expiry.minus(spec.tls().leafValidity().dividedBy(4));
         if (!now.isAfter(overdue)) {
             return Optional.empty();
@@ -255,7 +259,7 @@ public final class Conditions {
 
     /// Warns in the last tenth of the lifetime. Owners renew earlier: kubeadm's certificates last a
     /// year, and k3s renews its own 90 days before they expire.
-    private static Optional<Condition> expiring(ClusterSpec spec, Usable client) {
+    private static Optional<Condition> expiring(AdoptedSpec spec, Usable client) {
         if (client.remaining()
                         .compareTo(
                                 Duration.between(client.notBefore(), client.notAfter())
@@ -263,15 +267,15 @@ public final class Conditions {
                 > 0) {
             return Optional.empty();
         }
-        var file = spec.external().flatMap(ExternalSpec::client).orElseThrow().certFile();
+        var file = spec.access().client().orElseThrow().certFile();
         var condition =
                 Condition.of(
                         Type.CERTIFICATE_EXPIRING,
                         "client certificate %s expires at %s; renew it with the tool that issued it"
                                 .formatted(file, Text.time(client.notAfter())));
         return Optional.of(
-                spec.external()
-                        .flatMap(external -> external.refreshCommand(spec.name()))
+                spec.access()
+                        .refreshCommand(spec.name())
                         .map(condition::withRemedy)
                         .orElse(condition));
     }

@@ -19,7 +19,7 @@ public final class OutdatedSpec {
 
     /// Returns how to keep the voters that the spec lacks, unless an operator has asked for fewer.
     public static Optional<Refuse> of(Cluster cluster, ClusterView view) throws IOException {
-        var spec = cluster.spec();
+        var spec = cluster.managedSpec();
         var voters =
                 view.voters().stream().filter(voter -> !voter.member().name().isEmpty()).toList();
         var unknown =
@@ -57,7 +57,7 @@ public final class OutdatedSpec {
 
     /// Returns whether the stored spec was edited, or a change of members was interrupted.
     private static boolean shrinking(Cluster cluster) throws IOException {
-        int members = cluster.spec().members();
+        int members = cluster.managedSpec().members();
         return cluster.history(new Intent.Repair(), Map.of())
                         .remediation()
                         .appliedMembers()

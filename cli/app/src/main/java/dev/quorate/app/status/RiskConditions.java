@@ -9,6 +9,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Reports causes of a future outage, which the members' responses do not show.
@@ -30,7 +32,7 @@ record RiskConditions(StoredClusterState state, ClusterSpec spec, ClusterView vi
 
     List<Condition> all() throws IOException {
         var conditions = new ArrayList<Condition>();
-        if (spec.external().isEmpty()) {
+        if (spec instanceof ManagedSpec managed) {
             for (var host : view.hosts()) {
                 disk(host, false).ifPresent(conditions::add);
                 // A full disk is also low, so that the earlier warning is not reported as resolved.
@@ -38,7 +40,7 @@ record RiskConditions(StoredClusterState state, ClusterSpec spec, ClusterView vi
             }
             rotation().ifPresent(conditions::add);
             // With more members in the spec, the missing ones are already reported.
-            if (spec.members() == 2 && view.voters().size() == 2) {
+            if (managed.members() == 2 && view.voters().size() == 2) {
                 conditions.add(
                         Condition.of(
                                         Type.MEMBERS_MISSING,
@@ -103,14 +105,12 @@ record RiskConditions(StoredClusterState state, ClusterSpec spec, ClusterView vi
 
     private Optional<Condition> compaction(LatestBackup last) {
         var revisions = last.revision() - Math.max(0, last.compactRevision());
+        var flags = spec.managed().map(managed -> managed.etcd().flags()).orElse(Map.of());
         var never = last.compactRevision() <= 0;
         var since = last.compactedBy().orElse(last.takenAt());
         if (revisions < UNCOMPACTED_REVISIONS
                 || (!never && since.plus(UNCOMPACTED_AGE).isAfter(last.takenAt()))
-                || !spec.etcd()
-                        .flags()
-                        .getOrDefault("auto-compaction-retention", "0")
-                        .equals("0")) {
+                || !flags.getOrDefault("auto-compaction-retention", "0").equals("0")) {
             return Optional.empty();
         }
         return Optional.of(

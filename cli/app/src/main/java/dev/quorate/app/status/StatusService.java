@@ -24,6 +24,7 @@ import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Holder;
@@ -224,9 +225,9 @@ public record StatusService(AppContext app) {
                 var state = cluster.record().state();
                 var version =
                         Optional.of(
-                                cluster.isExternal()
-                                        ? "unknown"
-                                        : cluster.spec().version().toString());
+                                cluster.spec() instanceof ManagedSpec spec
+                                        ? spec.version().toString()
+                                        : "unknown");
                 if (state != State.DESTROYED) {
                     var status = status(cluster, PROBE_TIMEOUT);
                     clusters.add(ClusterSummary.of(status).in(state));

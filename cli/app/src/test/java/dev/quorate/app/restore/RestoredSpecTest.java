@@ -14,6 +14,7 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecOrigin;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -83,7 +84,7 @@ class RestoredSpecTest {
         return new SpecReader(directory).read("prod.yaml", text, SpecOrigin.USER).orThrow();
     }
 
-    private ClusterSpec local(String name, ClusterSpec source, boolean keepHistory)
+    private ManagedSpec local(String name, ClusterSpec source, boolean keepHistory)
             throws Exception {
         var cluster = new RestoreRequest.NewCluster(name, 1, Optional.empty(), Optional.empty());
         return new RestoredSpec(app, cluster, plan(keepHistory), ProgressListener.NONE)

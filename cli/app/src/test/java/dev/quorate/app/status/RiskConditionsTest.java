@@ -52,7 +52,8 @@ class RiskConditionsTest {
 """
                             .formatted(
                                     revision, compacted, NOON.minus(Duration.ofDays(days)), NOON));
-            var spec = cluster.spec().withFlags(Map.of("auto-compaction-retention", retention));
+            var spec =
+                    cluster.managedSpec().withFlags(Map.of("auto-compaction-retention", retention));
             var view =
                     new ClusterView(
                             NOON,

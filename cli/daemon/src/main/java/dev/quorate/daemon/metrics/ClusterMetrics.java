@@ -11,6 +11,7 @@ import dev.quorate.daemon.metrics.MetricFamily.Type;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ReconcileStatus;
 
@@ -69,7 +70,7 @@ final class ClusterMetrics {
                             "quorate_cluster_members_desired",
                             "Number of voters in the spec of a managed cluster",
                             ClusterMetrics::managed,
-                            probe -> probe.spec().members()),
+                            ManagedSpec::members),
                     new MetricFamily<>(
                             "quorate_cluster_members",
                             Type.GAUGE,
@@ -86,7 +87,7 @@ final class ClusterMetrics {
                             "quorate_cluster_db_quota_bytes",
                             "Database size at which a managed cluster rejects writes",
                             ClusterMetrics::managed,
-                            probe -> probe.spec().etcd().quotaBytes()),
+                            spec -> spec.etcd().quotaBytes()),
                     gauge(
                             "quorate_cluster_probe_timestamp_seconds",
                             "Time of the last completed probe",
@@ -210,8 +211,8 @@ final class ClusterMetrics {
 
     private ClusterMetrics() {}
 
-    private static Optional<Probe> managed(ClusterSample sample) {
-        return sample.probe().filter(probe -> probe.spec().external().isEmpty());
+    private static Optional<ManagedSpec> managed(ClusterSample sample) {
+        return sample.probe().flatMap(probe -> probe.spec().managed());
     }
 
     static double seconds(Instant at) {

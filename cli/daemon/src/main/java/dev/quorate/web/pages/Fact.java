@@ -6,6 +6,7 @@ import dev.quorate.app.activity.RecoveryPlan;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.manager.spec.ManagedSpec;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -97,13 +98,13 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
 
     private static Fact database(ClusterStatus status) {
         var size = status.databaseSize();
-        if (size.isEmpty() || status.spec().external().isPresent()) {
+        if (size.isEmpty() || !(status.spec() instanceof ManagedSpec spec)) {
             return new Fact(
                     "Database",
                     size.map(Text::size).orElse(UNKNOWN),
                     size.isEmpty() ? "" : "quota unknown");
         }
-        var quota = status.spec().etcd().quotaBytes();
+        var quota = spec.etcd().quotaBytes();
         var percent = size.get() * 100 / quota;
         return new Fact(
                         "Database",

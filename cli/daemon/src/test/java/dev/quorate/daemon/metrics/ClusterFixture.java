@@ -18,6 +18,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.cron.Cron;
 import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -43,7 +44,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /// A fixture of a three-member cluster: its state directory and synthetic probe results.
-record ClusterFixture(StoredClusterState state, ClusterSpec spec) {
+record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
     static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
     static ClusterFixture in(Path root, String name) throws IOException {
@@ -74,19 +75,23 @@ record ClusterFixture(StoredClusterState state, ClusterSpec spec) {
     }
 
     /// Adds drills and objectives to a spec.
-    private static ClusterSpec protectedBy(ClusterSpec spec) {
-        return new ClusterSpec(
+    private static ManagedSpec protectedBy(ManagedSpec spec) {
+        return new ManagedSpec(
                 spec.name(),
                 spec.version(),
                 spec.members(),
                 spec.hosts(),
                 spec.etcd(),
                 spec.tls(),
+                List.of(),
                 spec.replacement(),
-                spec.backup(),
-                new ObjectiveSettings(
-                        Optional.of(Duration.ofSeconds(30)), Optional.of(Duration.ofMinutes(10))),
-                Optional.of(new CronSchedule(Cron.parse("0 2 * * 0"), ZoneId.of("UTC"))));
+                new ClusterSpec.Policies(
+                        spec.backup(),
+                        new ObjectiveSettings(
+                                Optional.of(Duration.ofSeconds(30)),
+                                Optional.of(Duration.ofMinutes(10))),
+                        Optional.of(new CronSchedule(Cron.parse("0 2 * * 0"), ZoneId.of("UTC"))),
+                        Optional.empty()));
     }
 
     /// Writes the records of a backup, a repository scan, a drill and the snapshot schedule.

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 
 import dev.quorate.certs.CaRotation;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.ArrayList;
@@ -176,7 +176,7 @@ public sealed interface Intent {
     /// Assigns a member to a host.
     record Placement(String host, String member) {
         /// Places the initial members on the first hosts in the spec, spreading them over zones.
-        public static List<Placement> initial(ClusterSpec spec) {
+        public static List<Placement> initial(ManagedSpec spec) {
             var chosen = new ArrayList<HostSpec>();
             while (chosen.size() < spec.members()) {
                 chosen.add(

@@ -1,17 +1,17 @@
 package dev.quorate.manager.plan.model;
 
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 /// The part of a spec that takes effect only when a member is restarted.
 public record MemberSettings(EtcdVersion version, EtcdSettings etcd) {
-    public static MemberSettings of(ClusterSpec spec) {
+    public static MemberSettings of(ManagedSpec spec) {
         return new MemberSettings(spec.version(), spec.etcd());
     }
 
     /// Returns a copy of the spec with these settings.
-    public ClusterSpec applyTo(ClusterSpec spec) {
+    public ManagedSpec applyTo(ManagedSpec spec) {
         return spec.withVersion(version).withEtcd(etcd);
     }
 }

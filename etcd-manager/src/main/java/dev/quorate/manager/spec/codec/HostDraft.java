@@ -4,22 +4,22 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DataDirectory;
-import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.value.HostAddress;
 import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.yaml.Section;
-import dev.quorate.manager.spec.yaml.SectionSchema;
-import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
-/// A partially decoded host. An empty value was invalid and has already been reported.
+/// A partially decoded host, and the checks for conflicting names, ports and directories. An empty
+/// value does not apply, or was invalid and has already been reported.
 record HostDraft(
         Section section,
-        Optional<DnsLabel> name,
+        Optional<String> name,
         Optional<HostAddress> address,
         String zone,
         Optional<Integer> clientPort,
@@ -27,112 +27,12 @@ record HostDraft(
         Optional<DataDirectory> dataDir,
         Optional<SshTarget> ssh,
         boolean draining) {
-    private static final String NAME_REMEDY = DnsLabel.REMEDY;
-    private static final String ADDRESS_REMEDY =
+    static final String LOCAL_ADDRESS_REMEDY =
             "use a plain IP address of this machine, for example 10.0.1.11";
-    private static final String REMOTE_REMEDY =
-            "use the server's IP address or DNS name, or set local: true for this machine";
-    private static final HostAddress LOOPBACK = HostAddress.parse("127.0.0.1");
-    private static final Pattern ZONE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
-
-    /// @param ssh the cluster's SSH settings
-    static HostDraft read(
-            Section host,
-            HostDefaults common,
-            SshTarget ssh,
-            String cluster,
-            Optional<LocalDefaults> chooser) {
-        var name = host.require("name", SpecDecoder::label, NAME_REMEDY);
-        var local =
-                host.optional("local", Scalar::asBoolean, "use true or false")
-                        .orElse(host.has("local") && !host.has("address"));
-        if (local && host.has("ssh")) {
-            host.refuse("ssh", "has no effect on a local host", "remove ssh or local");
-        }
-        var defaults =
-                local && chooser.isPresent()
-                        ? common.completed(
-                                host,
-                                () ->
-                                        chooser.get()
-                                                .of(
-                                                        cluster,
-                                                        name.map(DnsLabel::text)
-                                                                .orElse("line-" + host.line())))
-                        : common;
-        var address =
-                local
-                        ? address(host)
-                        : host.require(
-                                "address", value -> HostAddress.parse(value.text()), REMOTE_REMEDY);
-        var login =
-                local
-                        ? Optional.<SshTarget>empty()
-                        : Optional.of(
-                                SshDecoder.target(
-                                        host.section("ssh", SectionSchema.HOST_SSH),
-                                        new SshTarget(
-                                                address.map(HostAddress::text).orElse(""),
-                                                ssh.port(),
-                                                ssh.user(),
-                                                ssh.identityFile(),
-                                                ssh.knownHosts())));
-        var zone = host.optional("zone", HostDraft::zone, "use a short name, for example rack-a");
-        return new HostDraft(
-                host,
-                name,
-                address,
-                zone.orElse(""),
-                HostDefaults.port(host, "clientPort", defaults.clientPort()),
-                HostDefaults.port(host, "peerPort", defaults.peerPort()),
-                local || host.has("dataDir") || defaults.dataDir().isPresent()
-                        ? dataDir(host, defaults)
-                        : Optional.of(DataDirectory.parse("/var/lib/etcd/" + cluster)),
-                login,
-                host.optional("draining", Scalar::asBoolean, "use true or false").orElse(false));
-    }
-
-    /// Returns whether both hosts are this machine, or have the same address.
-    boolean onSameMachine(HostDraft other) {
-        return (ssh.isEmpty() && other.ssh.isEmpty())
-                || (address.isPresent() && address.equals(other.address));
-    }
-
-    /// Returns the label for this host in messages about other hosts.
-    String label() {
-        return name.map(DnsLabel::text).orElse("the host on line " + section.line());
-    }
-
-    /// Rejects DNS names for this machine: `checkBindURLs` in etcd's `embed/config.go` requires an
-    /// IP address.
-    void rejectDnsName() {
-        address.filter(mine ->
-                        ssh.isEmpty() && mine.ip().isEmpty() && !mine.text().equals("localhost"))
-                .ifPresent(mine ->
-                        section.refuse(
-                                "address",
-                                Excerpt.of(mine.text())
-                                        + " is a DNS name, but etcd can only listen on an IP"
-                                        + " address or localhost",
-                                ADDRESS_REMEDY));
-    }
-
-    /// Returns true if this host may use `port` on the other host's address. Both are on this
-    /// machine, and a name may resolve to any of its addresses.
-    boolean mayListenOn(int port, HostDraft other) {
-        var samePort = Optional.of(port);
-        var apart = address.flatMap(mine -> other.address().map(theirs -> !mine.mayBe(theirs)));
-        return !apart.orElse(false) && (clientPort.equals(samePort) || peerPort.equals(samePort));
-    }
-
-    /// Returns true if either directory contains the other.
-    boolean dataDirOverlaps(Path directory) {
-        return dataDir.filter(mine -> mine.overlaps(directory)).isPresent();
-    }
 
     HostSpec toSpec() {
         return new HostSpec(
-                name.orElseThrow().text(),
+                name.orElseThrow(),
                 address.orElseThrow().text(),
                 zone,
                 ssh,
@@ -143,36 +43,99 @@ record HostDraft(
     }
 
     HostSpec toExternal() {
-        return ExternalSpec.host(name.orElseThrow().text(), address.orElseThrow().text(), ssh);
+        return ExternalSpec.host(name.orElseThrow(), address.orElseThrow().text(), ssh);
     }
 
-    private static Optional<HostAddress> address(Section host) {
-        return host.has("address")
-                ? host.optional("address", value -> HostAddress.parse(value.text()), ADDRESS_REMEDY)
-                : Optional.of(LOOPBACK);
-    }
-
-    private static Optional<DataDirectory> dataDir(Section host, HostDefaults defaults) {
-        if (host.has("dataDir")) {
-            return HostDefaults.dataDir(host);
+    /// Rejects DNS names for this machine: `checkBindURLs` in etcd's `embed/config.go` requires an
+    /// IP address.
+    void rejectDnsName() {
+        var text = address.filter(mine -> mine.ip().isEmpty()).map(HostAddress::text);
+        if (ssh.isEmpty() && text.isPresent() && !text.get().equals("localhost")) {
+            var problem = " is a DNS name, but etcd can only listen on an IP address or localhost";
+            section.refuse("address", Excerpt.of(text.get()) + problem, LOCAL_ADDRESS_REMEDY);
         }
-        if (defaults.dataDir().isEmpty() && !defaults.dataDirInvalid()) {
-            host.refuse(
+    }
+
+    /// @param store the backup store, if it is a directory
+    void check(List<HostDraft> earlier, Optional<Path> store, boolean external) {
+        if (clientPort.isPresent() && clientPort.equals(peerPort)) {
+            section.refuse(
+                    section.has("peerPort") ? "peerPort" : "clientPort",
+                    "port %d is used as both clientPort and peerPort".formatted(clientPort.get()),
+                    "use two different ports");
+        }
+        if (ssh.isEmpty() && store.filter(this::dataDirOverlaps).isPresent()) {
+            section.refuse(
                     "dataDir",
-                    "is missing, and spec.etcd has no default",
-                    HostDefaults.DATA_DIR_REMEDY);
+                    "overlaps the backup store " + store.orElseThrow(),
+                    "use separate directories for data and backups");
         }
-        return defaults.dataDir();
+        refuseFirst(
+                "name",
+                earlier.stream().filter(other -> name.isPresent() && name.equals(other.name)),
+                other ->
+                        label()
+                                + " is already the name of the host on line "
+                                + other.section.line(),
+                "give each host a unique name");
+        var neighbors = earlier.stream().filter(this::onSameMachine).toList();
+        if (external || ssh.isPresent()) {
+            var problem = ssh.isPresent() ? "is also the address of " : "is the same machine as ";
+            refuseFirst(
+                    "address",
+                    neighbors.stream(),
+                    other -> problem + other.label(),
+                    "list each server once");
+            return;
+        }
+        clientPort.ifPresent(port -> checkPort("clientPort", port, neighbors));
+        peerPort.ifPresent(port -> checkPort("peerPort", port, neighbors));
+        var path = dataDir.map(DataDirectory::path);
+        refuseFirst(
+                "dataDir",
+                neighbors.stream().filter(other -> path.filter(other::dataDirOverlaps).isPresent()),
+                other -> path.orElseThrow() + " overlaps the data directory of " + other.label(),
+                "give each host on the same machine its own directory");
     }
 
-    private static String zone(Scalar value) {
-        if (!ZONE.matcher(value.text()).matches()) {
-            throw new IllegalArgumentException(
-                    Excerpt.of(value.text())
-                            + " must be 1 to 63 letters, digits, dots, hyphens or underscores");
-        }
+    private void checkPort(String key, int port, List<HostDraft> neighbors) {
+        var origin = section.has(key) ? "" : " (the default)";
+        refuseFirst(
+                key,
+                neighbors.stream().filter(other -> other.mayListenOn(port, this)),
+                other -> "port %d%s is already used by %s".formatted(port, origin, other.label()),
+                "give each host on the same machine its own clientPort and peerPort");
+    }
 
-        value.refuseAmbiguity();
-        return value.text();
+    private void refuseFirst(
+            String key,
+            Stream<HostDraft> others,
+            Function<HostDraft, String> problem,
+            String remedy) {
+        others.findFirst().ifPresent(other -> section.refuse(key, problem.apply(other), remedy));
+    }
+
+    /// Returns whether both hosts are this machine, or have the same address.
+    private boolean onSameMachine(HostDraft other) {
+        return (ssh.isEmpty() && other.ssh.isEmpty())
+                || (address.isPresent() && address.equals(other.address));
+    }
+
+    /// Returns the label for this host in messages about other hosts.
+    private String label() {
+        return name.orElse("the host on line " + section.line());
+    }
+
+    /// Returns true if this host may use `port` on the other host's address. Both are on this
+    /// machine, and a name may resolve to any of its addresses.
+    private boolean mayListenOn(int port, HostDraft other) {
+        var samePort = Optional.of(port);
+        var apart = address.flatMap(mine -> other.address().map(theirs -> !mine.mayBe(theirs)));
+        return !apart.orElse(false) && (clientPort.equals(samePort) || peerPort.equals(samePort));
+    }
+
+    /// Returns true if either directory contains the other.
+    private boolean dataDirOverlaps(Path directory) {
+        return dataDir.filter(mine -> mine.overlaps(directory)).isPresent();
     }
 }

@@ -4,6 +4,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.yaml.ProblemCollector;
 import dev.quorate.manager.spec.yaml.YamlDocument;
@@ -126,8 +127,9 @@ public final class SpecDiff {
         var old = before.backup();
         var now = after.backup();
         return switch (field) {
-            case "members" -> after.members() < before.members();
-            case "replacement.automatic" -> !after.replacement().automatic();
+            case "members" -> grows(after.managed(), before.managed(), ManagedSpec::members);
+            case "replacement.automatic" ->
+                    after.managed().filter(spec -> !spec.replacement().automatic()).isPresent();
             // The existing backups stay behind, so the recovery window starts again.
             case "backup.store", "backup.s3.endpoint" -> true;
             case "backup.secondary.store" -> now.secondary().isEmpty();

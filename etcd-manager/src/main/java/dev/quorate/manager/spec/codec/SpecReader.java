@@ -1,6 +1,7 @@
 package dev.quorate.manager.spec.codec;
 
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.FlagNames;
 import dev.quorate.manager.spec.yaml.CharacterCheck;
 import dev.quorate.manager.spec.yaml.Position;
@@ -21,8 +22,7 @@ import java.util.function.Function;
 ///
 /// Validation has three stages, and each reports as many problems as it can: the bytes must be
 /// text, the text must be plain YAML, and the field values must be valid and consistent. No names
-/// are resolved and no directories are opened. `cluster-v1.schema.json` describes the same keys for
-/// editors, and a test keeps the two in sync.
+/// are resolved and no directories are opened. [SpecFormat] declares the keys.
 public final class SpecReader {
     private final Path defaultStore;
     private final Optional<FlagNames> knownFlags;
@@ -47,6 +47,14 @@ public final class SpecReader {
         this.knownFlags = knownFlags;
         this.current = current;
         this.source = source;
+    }
+
+    /// Returns a spec in which every optional key has its default value.
+    public static ManagedSpec defaults() {
+        var text =
+                "{apiVersion: quorate.dev/v1, kind: EtcdCluster, metadata: {name: a}, spec:"
+                        + " {members: 1, hosts: [{name: a, address: 192.0.2.1}]}}";
+        return new SpecReader(Path.of("/unused")).readStored("", text).orThrow().requireManaged();
     }
 
     /// Returns a reader that also rejects unknown etcd flags.
@@ -131,8 +139,8 @@ public final class SpecReader {
         return mapping.map(node ->
                         source.map(from -> InheritedSettings.addTo(node, from)).orElse(node))
                 .flatMap(node ->
-                        new SpecDecoder(problems, defaultStore, origin, knownFlags, current, local)
-                                .decode(node));
+                        new SpecFormat(origin, knownFlags, current.flatMap(ClusterSpec::managed))
+                                .decode(node, problems, defaultStore, local));
     }
 
     private static Optional<Mapping> mapping(YamlNode root, ProblemCollector problems) {

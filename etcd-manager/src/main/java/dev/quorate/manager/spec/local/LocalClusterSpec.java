@@ -3,13 +3,9 @@ package dev.quorate.manager.spec.local;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
-import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.codec.BackupDecoder;
-import dev.quorate.manager.spec.codec.EtcdDecoder;
-import dev.quorate.manager.spec.codec.ReplacementDecoder;
-import dev.quorate.manager.spec.codec.SpecDecoder;
+import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.DataDirectory;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -21,7 +17,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -66,7 +61,7 @@ public final class LocalClusterSpec {
     /// @param members 1, 3, 5 or 7
     /// @param dataRoot the absolute parent of the data directories, which are named after the hosts
     /// @throws OperatorException (bad input) if the name, member count or directory is invalid
-    public ClusterSpec create(String name, int members, EtcdVersion version, Path dataRoot)
+    public ManagedSpec create(String name, int members, EtcdVersion version, Path dataRoot)
             throws IOException {
         checkName(name);
         if (!MEMBERS.contains(members)) {
@@ -74,24 +69,24 @@ public final class LocalClusterSpec {
                     "cannot create a cluster with %d members".formatted(members),
                     "use --local 1, 3, 5 or 7");
         }
-        return new ClusterSpec(
+        var defaults = SpecReader.defaults().withFlags(COMPACTION);
+        return new ManagedSpec(
                 name,
                 version,
                 members,
                 hosts(1, members, dataRoot, claimed),
-                new EtcdSettings(EtcdDecoder.QUOTA_DEFAULT.bytes(), COMPACTION),
-                SpecDecoder.TLS_DEFAULT,
-                ReplacementDecoder.DEFAULT,
-                BackupDecoder.DEFAULT,
-                ObjectiveSettings.NONE,
-                Optional.empty());
+                defaults.etcd(),
+                defaults.tls(),
+                List.of(),
+                defaults.replacement(),
+                defaults.policies());
     }
 
     /// Returns a copy with additional local hosts, numbered after the highest existing one. The
     /// member count is unchanged.
     ///
     /// @param dataRoot as for [#create]
-    public ClusterSpec withMoreLocalHosts(ClusterSpec spec, int count, Path dataRoot)
+    public ManagedSpec withMoreLocalHosts(ManagedSpec spec, int count, Path dataRoot)
             throws IOException {
         var taken = new HashSet<>(claimed);
         taken.addAll(portsOf(List.of(spec)));

@@ -34,6 +34,12 @@ public final class Field {
         this.value = value;
     }
 
+    /// Returns a field that is in no file, such as a default value.
+    public static Field of(String text) {
+        var scalar = new Scalar(Position.WHOLE_FILE, text, true);
+        return new Field(new ProblemCollector(""), "", scalar, scalar);
+    }
+
     public String name() {
         return key.text();
     }
@@ -92,7 +98,7 @@ public final class Field {
 
     /// Returns the values in a list, or empty if the value is not a list. Invalid items are
     /// reported and skipped.
-    <T> Optional<List<T>> list(Rule<T> rule, String remedy) {
+    public <T> Optional<List<T>> list(Rule<T> rule, String remedy) {
         if (value instanceof Rejected) {
             return Optional.empty();
         }

@@ -4,7 +4,9 @@ import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.yaml.YamlNode.Entry;
 import dev.quorate.manager.spec.yaml.YamlNode.Mapping;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// One mapping of a spec, read field by field. Problems are reported with their position, and
@@ -14,18 +16,28 @@ public final class Section {
     private final String path;
     private final Position at;
     private final Mapping node;
+    private final SectionSchema schema;
 
-    private Section(ProblemCollector problems, String path, Position at, Mapping node) {
+    /// Each inner mapping is opened once, so that its problems are reported once.
+    private final Map<String, Optional<Section>> inner = new HashMap<>();
+
+    private Section(
+            ProblemCollector problems,
+            String path,
+            Position at,
+            Mapping node,
+            SectionSchema schema) {
         this.problems = problems;
         this.path = path;
         this.at = at;
         this.node = node;
+        this.schema = schema;
     }
 
     /// @param at the position at which missing fields are reported
     public static Section of(
             ProblemCollector problems, String path, Position at, Mapping node, SectionSchema part) {
-        var section = new Section(problems, path, at, node);
+        var section = new Section(problems, path, at, node, part);
         node.entries().forEach(entry -> refuseUnknown(field(problems, path, entry), part));
         return section;
     }
@@ -44,9 +56,8 @@ public final class Section {
         return node.entry(key).isPresent();
     }
 
-    /// Returns false if the section says `enabled: false`.
-    public boolean enabled() {
-        return optional("enabled", YamlNode.Scalar::asBoolean, "use true or false").orElse(true);
+    public SectionSchema schema() {
+        return schema;
     }
 
     public Optional<Field> field(String key) {
@@ -70,11 +81,11 @@ public final class Section {
     }
 
     public Optional<Section> section(String key, SectionSchema part) {
-        return field(key).flatMap(field -> field.section(part));
+        return inner.computeIfAbsent(key, _ -> field(key).flatMap(field -> field.section(part)));
     }
 
     public Optional<Section> requireSection(String key, SectionSchema part) {
-        return required(key, part.keysRemedy()).flatMap(field -> field.section(part));
+        return required(key, part.keysRemedy()).flatMap(_ -> section(key, part));
     }
 
     public Optional<List<Section>> requireSections(String key, SectionSchema part, String remedy) {
@@ -85,7 +96,7 @@ public final class Section {
         return required(key, remedy).flatMap(field -> field.list(rule, remedy));
     }
 
-    private Optional<Field> required(String key, String remedy) {
+    public Optional<Field> required(String key, String remedy) {
         if (!has(key)) {
             problems.add(at, path(key), "is missing", remedy);
         }

@@ -7,6 +7,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecWriter;
@@ -229,9 +230,9 @@ public final class StoredClusterState implements ClusterState {
     /// Points a spec's saved credentials at this machine's copies. The spec has the paths of the
     /// machine that wrote it.
     public ClusterSpec onThisMachine(ClusterSpec spec) {
-        return spec.external()
-                .map(external -> spec.withExternal(external.withFiles(this::onThisMachine)))
-                .orElse(spec);
+        return spec instanceof AdoptedSpec(var name, var access, var policies)
+                ? new AdoptedSpec(name, access.withFiles(this::onThisMachine), policies)
+                : spec;
     }
 
     private Path onThisMachine(Path file) {

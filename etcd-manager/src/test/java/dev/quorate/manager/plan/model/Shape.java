@@ -22,6 +22,7 @@ import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
 import dev.quorate.manager.spec.ClusterSpec.RetentionSettings;
 import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -92,28 +93,33 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
         return healthy() >= voters() / 2 + 1;
     }
 
-    public ClusterSpec spec(int wanted) {
+    public ManagedSpec spec(int wanted) {
         var hosts = new ArrayList<HostSpec>();
         for (int i = 1; i <= members.size() + spares; i++) {
             hosts.add(host(i));
         }
-        return new ClusterSpec(
+        return new ManagedSpec(
                 "c",
                 version,
                 wanted,
                 hosts,
                 new EtcdSettings(1L << 31, Map.of()),
                 new TlsSettings(Duration.ofDays(90), Duration.ofDays(3650)),
+                List.of(),
                 new ReplacementSettings(true, Duration.ofSeconds(10), Duration.ofMinutes(60), 2),
-                new BackupSettings(
+                new ClusterSpec.Policies(
+                        new BackupSettings(
+                                Optional.empty(),
+                                Optional.empty(),
+                                List.of(),
+                                List.of(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                new RetentionSettings(7, Duration.ofDays(14), 30, 12),
+                                Optional.empty()),
+                        ObjectiveSettings.NONE,
                         Optional.empty(),
-                        List.of(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        new RetentionSettings(7, Duration.ofDays(14), 30, 12),
-                        Optional.empty()),
-                ObjectiveSettings.NONE,
-                Optional.empty());
+                        Optional.empty()));
     }
 
     public static MemberId id(int i) {

@@ -18,7 +18,7 @@ import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.RemediationState.Maintenance;
 import dev.quorate.manager.plan.model.RemediationState.Pause;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
@@ -37,7 +37,7 @@ import java.util.function.UnaryOperator;
 /// @param appliedIndexes the highest applied index observed for each member
 public record WatchedCluster(
         Shape shape,
-        ClusterSpec spec,
+        ManagedSpec spec,
         ClusterView view,
         Map<MemberId, Long> appliedIndexes,
         RemediationState remediation) {
@@ -66,7 +66,7 @@ public record WatchedCluster(
                         Optional.empty()));
     }
 
-    public WatchedCluster withSpec(ClusterSpec other) {
+    public WatchedCluster withSpec(ManagedSpec other) {
         return new WatchedCluster(shape, other, view, appliedIndexes, remediation);
     }
 

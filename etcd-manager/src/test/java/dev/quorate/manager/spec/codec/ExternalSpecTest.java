@@ -2,10 +2,6 @@ package dev.quorate.manager.spec.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.networknt.schema.InputFormat;
-import com.networknt.schema.SchemaRegistry;
-import com.networknt.schema.SpecificationVersion;
-
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,13 +46,7 @@ class ExternalSpecTest {
                 .containsExactly(Optional.empty(), Optional.of("ops:2222"));
         assertThat(spec.backup().archive()).isPresent();
         assertThat(READER.read("prod.yaml", written, SpecOrigin.USER).orThrow()).isEqualTo(spec);
-        assertThat(
-                        SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
-                                .getSchema(
-                                        SpecText.resource("cluster-v1.schema.json"),
-                                        InputFormat.JSON)
-                                .validate(written, InputFormat.YAML))
-                .isEmpty();
+        assertThat(SpecSchema.accepts(written)).isTrue();
     }
 
     @Test

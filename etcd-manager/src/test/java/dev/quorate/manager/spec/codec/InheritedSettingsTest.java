@@ -58,7 +58,7 @@ class InheritedSettingsTest {
     void inheritsTheSameSettingsAsAGeneratedSpec() {
         var spec = restored("");
 
-        assertThat(spec).isEqualTo(read(READER, "").inheriting(SOURCE));
+        assertThat(spec).isEqualTo(read(READER, "").requireManaged().inheriting(SOURCE));
         assertThat(SpecDiff.between(SOURCE, spec))
                 .extracting(SpecDiff.Change::field)
                 .containsExactlyInAnyOrder("ssh.user", "tls.extraNames", "hooks.endpointsChanged");

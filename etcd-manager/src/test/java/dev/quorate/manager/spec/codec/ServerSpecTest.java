@@ -59,7 +59,7 @@ class ServerSpecTest {
                 read(
                         SPEC.replace("zone: b", "zone: a")
                                 .replace("192.0.2.14,", "192.0.2.14, zone: b,"));
-        assertThat(Placement.initial(spec))
+        assertThat(Placement.initial(spec.requireManaged()))
                 .extracting(placement -> placement.host())
                 .containsExactly("h1", "h3", "h4");
     }

@@ -16,6 +16,7 @@ import dev.quorate.manager.spec.ClusterSpec.RetentionSettings;
 import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.cron.Cron;
 import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -48,7 +49,7 @@ class SpecReaderTest {
     void readsEveryField() {
         assertThat(SpecText.good().spec())
                 .isEqualTo(
-                        new ClusterSpec(
+                        new ManagedSpec(
                                 "prod",
                                 EtcdVersion.parse("3.6.16"),
                                 3,
@@ -64,29 +65,38 @@ class SpecReaderTest {
                                                 "election-timeout",
                                                 "1000")),
                                 new TlsSettings(Duration.ofDays(90), Duration.ofDays(3_650)),
+                                List.of(),
                                 new ReplacementSettings(
                                         true, Duration.ofSeconds(10), Duration.ofMinutes(60), 2),
-                                new BackupSettings(
-                                        Optional.of(StoreAddress.parse("file:///srv/backups")),
-                                        List.of(),
-                                        Optional.of(schedule("0 * * * *", "Europe/Berlin")),
-                                        Optional.of(
-                                                new FlushSettings(Duration.ofSeconds(5), 4L << 20)),
-                                        new RetentionSettings(7, Duration.ofDays(14), 30, 12),
-                                        Optional.of(
-                                                new VerificationSettings(
-                                                        schedule("30 4 * * *", "UTC"), 10))),
-                                new ObjectiveSettings(
-                                        Optional.of(Duration.ofSeconds(30)),
-                                        Optional.of(Duration.ofMinutes(10))),
-                                Optional.of(schedule("0 2 * * 0", "Europe/Berlin"))));
+                                new ClusterSpec.Policies(
+                                        new BackupSettings(
+                                                Optional.of(
+                                                        StoreAddress.parse("file:///srv/backups")),
+                                                Optional.empty(),
+                                                List.of(),
+                                                List.of(),
+                                                Optional.of(schedule("0 * * * *", "Europe/Berlin")),
+                                                Optional.of(
+                                                        new FlushSettings(
+                                                                Duration.ofSeconds(5), 4L << 20)),
+                                                new RetentionSettings(
+                                                        7, Duration.ofDays(14), 30, 12),
+                                                Optional.of(
+                                                        new VerificationSettings(
+                                                                schedule("30 4 * * *", "UTC"),
+                                                                10))),
+                                        new ObjectiveSettings(
+                                                Optional.of(Duration.ofSeconds(30)),
+                                                Optional.of(Duration.ofMinutes(10))),
+                                        Optional.of(schedule("0 2 * * 0", "Europe/Berlin")),
+                                        Optional.empty())));
     }
 
     @Test
     void appliesDefaults() {
         assertThat(new SpecText(SMALLEST).spec())
                 .isEqualTo(
-                        new ClusterSpec(
+                        new ManagedSpec(
                                 "dev",
                                 EtcdVersion.DEFAULT,
                                 1,
@@ -101,20 +111,28 @@ class SpecReaderTest {
                                                 Path.of("/srv/etcd"))),
                                 new EtcdSettings(8L << 30, Map.of()),
                                 new TlsSettings(Duration.ofDays(90), Duration.ofDays(3_650)),
+                                List.of(),
                                 new ReplacementSettings(
                                         true, Duration.ofSeconds(10), Duration.ofMinutes(60), 2),
-                                new BackupSettings(
+                                new ClusterSpec.Policies(
+                                        new BackupSettings(
+                                                Optional.empty(),
+                                                Optional.empty(),
+                                                List.of(),
+                                                List.of(),
+                                                Optional.of(schedule("0 * * * *", "UTC")),
+                                                Optional.of(
+                                                        new FlushSettings(
+                                                                Duration.ofSeconds(5), 4L << 20)),
+                                                new RetentionSettings(
+                                                        7, Duration.ofDays(14), 30, 12),
+                                                Optional.of(
+                                                        new VerificationSettings(
+                                                                schedule("30 4 * * *", "UTC"),
+                                                                10))),
+                                        ObjectiveSettings.NONE,
                                         Optional.empty(),
-                                        List.of(),
-                                        Optional.of(schedule("0 * * * *", "UTC")),
-                                        Optional.of(
-                                                new FlushSettings(Duration.ofSeconds(5), 4L << 20)),
-                                        new RetentionSettings(7, Duration.ofDays(14), 30, 12),
-                                        Optional.of(
-                                                new VerificationSettings(
-                                                        schedule("30 4 * * *", "UTC"), 10))),
-                                ObjectiveSettings.NONE,
-                                Optional.empty()));
+                                        Optional.empty())));
     }
 
     private static CronSchedule schedule(String cron, String zone) {
@@ -253,7 +271,7 @@ class SpecReaderTest {
                                   etcd:
                                 """);
 
-        assertThat(even.read(SpecOrigin.STORED).orThrow().members())
+        assertThat(even.read(SpecOrigin.STORED).orThrow().requireManaged().members())
                 .isEqualTo(Integer.parseInt(members));
         assertThat(even.problems())
                 .singleElement()
@@ -268,13 +286,13 @@ class SpecReaderTest {
         var now = reader.read("prod.yaml", three, SpecOrigin.USER).orThrow();
 
         assertThat(
-                        reader.withCurrentSpec(now.withMembers(5))
+                        reader.withCurrentSpec(now.requireManaged().withMembers(5))
                                 .read("prod.yaml", three, SpecOrigin.USER)
                                 .orThrow())
                 .isEqualTo(now);
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() ->
-                        reader.withCurrentSpec(now.withMembers(7))
+                        reader.withCurrentSpec(now.requireManaged().withMembers(7))
                                 .read("prod.yaml", three, SpecOrigin.USER)
                                 .orThrow())
                 .withMessageMatching(

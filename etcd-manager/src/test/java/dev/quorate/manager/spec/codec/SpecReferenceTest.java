@@ -2,11 +2,6 @@ package dev.quorate.manager.spec.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.value.ByteSize;
-import dev.quorate.manager.spec.value.DurationText;
-import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.spec.yaml.SectionSchema;
-
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -15,8 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// Checks that the cluster spec reference matches the reader.
 class SpecReferenceTest {
@@ -27,84 +22,28 @@ class SpecReferenceTest {
 
     @Test
     void documentsExactlyTheSupportedFields() {
-        var read = new TreeSet<String>();
-        for (var part : SectionSchema.ALL) {
-            part.keys().forEach(key -> read.add(path(part, key)));
-        }
-
-        assertThat(defaults().keySet()).containsExactlyInAnyOrderElementsOf(read);
+        assertThat(defaults().keySet())
+                .containsExactlyInAnyOrderElementsOf(
+                        keys().map(key -> key.path.replaceFirst("\\[]$", "")).toList());
     }
 
     @Test
     void documentsReservedFields() {
         var section = PAGE.substring(PAGE.indexOf("## Reserved fields"));
 
-        for (var part : SectionSchema.ALL) {
-            assertThat(part.reserved().keySet())
-                    .allSatisfy(key ->
-                            assertThat(section)
-                                    .containsAnyOf(
-                                            "`" + path(part, key) + "`",
-                                            part.equals(SectionSchema.RETENTION)
-                                                    ? "`" + key + "`"
-                                                    : "`-`"));
-        }
+        assertThat(keys().flatMap(key -> key.reserved.keySet().stream()))
+                .isNotEmpty()
+                .allSatisfy(key -> assertThat(section).contains("`" + key + "`"));
     }
 
     @Test
     void documentsCorrectDefaults() {
-        assertThat(defaults())
-                .containsEntry("spec.version", "`" + EtcdVersion.DEFAULT + "`")
-                .containsEntry("spec.etcd.quota", "`" + EtcdDecoder.QUOTA_DEFAULT + "`")
-                .containsEntry(
-                        "spec.tls.leafValidity",
-                        "`" + new DurationText(SpecDecoder.TLS_DEFAULT.leafValidity()) + "`")
-                .containsEntry(
-                        "spec.tls.caValidity",
-                        "`" + new DurationText(SpecDecoder.TLS_DEFAULT.caValidity()) + "`")
-                .containsEntry(
-                        "spec.replacement.automatic",
-                        "`" + ReplacementDecoder.DEFAULT.automatic() + "`")
-                .containsEntry(
-                        "spec.replacement.grace.dataLost",
-                        "`" + new DurationText(ReplacementDecoder.DEFAULT.dataLost()) + "`")
-                .containsEntry(
-                        "spec.replacement.grace.hostLost",
-                        "`" + new DurationText(ReplacementDecoder.DEFAULT.hostLost()) + "`")
-                .containsEntry(
-                        "spec.replacement.maxPerDay",
-                        "`" + ReplacementDecoder.DEFAULT.maxPerDay() + "`")
-                .containsEntry(
-                        "spec.backup.retention.keep",
-                        "`" + BackupDecoder.RETENTION_DEFAULT.keep() + "`")
-                .containsEntry(
-                        "spec.backup.retention.window",
-                        "`" + new DurationText(BackupDecoder.RETENTION_DEFAULT.window()) + "`")
-                .containsEntry(
-                        "spec.backup.retention.daily",
-                        "`" + BackupDecoder.RETENTION_DEFAULT.daily() + "`")
-                .containsEntry(
-                        "spec.backup.retention.weekly",
-                        "`" + BackupDecoder.RETENTION_DEFAULT.weekly() + "`")
-                .containsEntry(
-                        "spec.backup.archive.flushEvery",
-                        "`" + new DurationText(BackupDecoder.FLUSH_DEFAULT.flushEvery()) + "`")
-                .containsEntry(
-                        "spec.backup.archive.flushBytes",
-                        "`" + new ByteSize(BackupDecoder.FLUSH_DEFAULT.flushBytes()) + "`")
-                .containsEntry(
-                        "spec.backup.snapshots.cron",
-                        "`" + ScheduleDecoder.SNAPSHOTS_DEFAULT.cron().text() + "`")
-                .containsEntry(
-                        "spec.backup.verification.cron",
-                        "`" + ScheduleDecoder.VERIFICATION_DEFAULT.schedule().cron().text() + "`")
-                .containsEntry(
-                        "spec.backup.snapshots.timeZone", "`" + ScheduleDecoder.ZONE_DEFAULT + "`")
-                .containsEntry(
-                        "spec.backup.verification.share",
-                        "`" + ScheduleDecoder.SHARE_DEFAULT + "%`")
-                .containsEntry("spec.etcd.clientPort", "`" + port(HostDefaults.NONE, true) + "`")
-                .containsEntry("spec.etcd.peerPort", "`" + port(HostDefaults.NONE, false) + "`");
+        assertThat(keys().filter(key -> key.defaultText.isPresent()))
+                .isNotEmpty()
+                .allSatisfy(key ->
+                        assertThat(defaults())
+                                .containsEntry(
+                                        key.path, "`" + key.defaultText.orElseThrow() + "`"));
     }
 
     @Test
@@ -138,12 +77,8 @@ class SpecReferenceTest {
         assertThat(new SpecText(example.group(1)).problems()).isEmpty();
     }
 
-    private static int port(HostDefaults defaults, boolean client) {
-        return (client ? defaults.clientPort() : defaults.peerPort()).orElseThrow();
-    }
-
-    private static String path(SectionSchema part, String key) {
-        return part.equals(SectionSchema.DOCUMENT) ? key : part.path() + "." + key;
+    private static Stream<Declaration> keys() {
+        return SpecWriter.DOCUMENT.mapping.all().skip(1);
     }
 
     /// Returns the Default column by field name.

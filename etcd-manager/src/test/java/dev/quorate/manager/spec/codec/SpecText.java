@@ -1,6 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
-import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.ResourceUsage;
 import dev.quorate.manager.spec.yaml.SpecProblem;
 
@@ -58,8 +58,8 @@ public record SpecText(String text) {
                 () -> new SpecReader(DEFAULT_STORE).read("spec.yaml", text, author));
     }
 
-    public ClusterSpec spec() {
-        return read().orThrow();
+    public ManagedSpec spec() {
+        return read().orThrow().requireManaged();
     }
 
     /// Returns the reported problems without the file name.

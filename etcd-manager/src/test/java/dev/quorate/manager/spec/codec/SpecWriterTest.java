@@ -12,6 +12,7 @@ import dev.quorate.manager.spec.ClusterSpec.RetentionSettings;
 import dev.quorate.manager.spec.ClusterSpec.TlsSettings;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.cron.Cron;
 import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -165,25 +166,27 @@ class SpecWriterTest {
     }
 
     private record RandomSpec(Random random) {
-        ClusterSpec spec() {
+        ManagedSpec spec() {
             var hosts = new ArrayList<HostSpec>();
             for (var i = 0; i < 1 + random.nextInt(9); i++) {
                 hosts.add(host(i));
             }
-            return new ClusterSpec(
-                            oneOf("prod", "yes", "123", "0x1", "a-b", "null"),
-                            EtcdVersion.parse(oneOf("3.4.23", "3.5.35", "3.6.0", "3.7.12")),
-                            1 + random.nextInt(Math.min(7, hosts.size())),
-                            hosts,
-                            new EtcdSettings((16L << 20) + random.nextLong(99L << 30), flags()),
-                            new TlsSettings(
-                                    Duration.ofMillis(3_600_000 + random.nextInt(1_000_000_000)),
-                                    Duration.ofDays(20 + random.nextInt(10_000))),
-                            new ReplacementSettings(
-                                    random.nextBoolean(),
-                                    Duration.ofSeconds(1 + random.nextInt(100_000)),
-                                    Duration.ofMillis(1_000 + random.nextInt(100_000_000)),
-                                    1 + random.nextInt(24)),
+            return new ManagedSpec(
+                    oneOf("prod", "yes", "123", "0x1", "a-b", "null"),
+                    EtcdVersion.parse(oneOf("3.4.23", "3.5.35", "3.6.0", "3.7.12")),
+                    1 + random.nextInt(Math.min(7, hosts.size())),
+                    hosts,
+                    new EtcdSettings((16L << 20) + random.nextLong(99L << 30), flags()),
+                    new TlsSettings(
+                            Duration.ofMillis(3_600_000 + random.nextInt(1_000_000_000)),
+                            Duration.ofDays(20 + random.nextInt(10_000))),
+                    List.of(),
+                    new ReplacementSettings(
+                            random.nextBoolean(),
+                            Duration.ofSeconds(1 + random.nextInt(100_000)),
+                            Duration.ofMillis(1_000 + random.nextInt(100_000_000)),
+                            1 + random.nextInt(24)),
+                    new ClusterSpec.Policies(
                             new BackupSettings(
                                     store(),
                                     random.nextBoolean()
@@ -210,11 +213,10 @@ class SpecWriterTest {
                             new ObjectiveSettings(
                                     maybe(Duration.ofHours(1 + random.nextInt(8_000))),
                                     maybe(Duration.ofSeconds(1 + random.nextInt(8_000)))),
-                            maybe(schedule()))
-                    .withDefrag(
+                            maybe(schedule()),
                             maybe(
                                     new ClusterSpec.DefragSettings(
-                                            schedule(), 1 + random.nextInt(100))));
+                                            schedule(), 1 + random.nextInt(100)))));
         }
 
         private CronSchedule schedule() {

@@ -1,27 +1,22 @@
-package dev.quorate.manager.spec;
+package dev.quorate.manager.spec.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.networknt.schema.InputFormat;
-import com.networknt.schema.Schema;
-import com.networknt.schema.SchemaRegistry;
-import com.networknt.schema.SpecificationVersion;
-
-import dev.quorate.manager.spec.codec.SpecText;
-
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
 /// Checks that the JSON schema and the reader agree on keys and types. The reader may check more.
 class SchemaTest {
-    private static final Schema SCHEMA =
-            SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
-                    .getSchema(SpecText.resource("cluster-v1.schema.json"), InputFormat.JSON);
+    private static final Path PUBLISHED = Path.of("../docs/reference/cluster-v1.schema.json");
 
     private static final String COMPLETE =
             SpecText.good()
@@ -85,16 +80,61 @@ class SchemaTest {
     void agreesWithReaderOnKeysAndTypes(Change change) {
         var reader = new SpecText(change.text()).problems();
 
-        assertThat(SCHEMA.validate(change.text(), InputFormat.YAML).isEmpty())
+        assertThat(SpecSchema.accepts(change.text()))
                 .describedAs("%s", reader)
                 .isEqualTo(reader.isEmpty());
     }
 
     @Test
     void acceptsValidSpecs() {
-        assertThat(SCHEMA.validate(COMPLETE, InputFormat.YAML)).isEmpty();
+        assertThat(SpecSchema.accepts(COMPLETE)).isTrue();
         assertThat(new SpecText(COMPLETE).problems()).isEmpty();
-        assertThat(SCHEMA.validate(SpecText.good().text(), InputFormat.YAML)).isEmpty();
+        assertThat(SpecSchema.accepts(SpecText.good().text())).isTrue();
+    }
+
+    /// After an intended change, rewrite the file with `-Dformat=apply`.
+    @Test
+    void publishedSchemaMatchesTheDeclarations() throws IOException {
+        if ("apply".equals(System.getProperty("format"))) {
+            Files.writeString(PUBLISHED, SpecSchema.generate());
+        }
+
+        assertThat(PUBLISHED).hasContent(SpecSchema.generate());
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    true  | EXTERNAL
+                    true  | EXTERNAL, hosts: [{name: a, local: true}], ssh: {user: ops}
+                    false | EXTERNAL, members: 1
+                    false | EXTERNAL, tls: {}
+                    false | EXTERNAL, ssh: {user: ops}
+                    false | EXTERNAL, hosts: [{name: a, local: true, zone: a}]
+                    false | external: {endpoints: ['https://a:1'], tls: {certFile: /a}}
+                    false | external: {endpoints: ['https://a:1'], auth: {user: root}}
+                    true  | MANAGED
+                    false | members: 1
+                    false | members: 1, hosts: [{name: a}]
+                    false | MANAGED, ssh: {user: -oProxyCommand=x}
+                    false | MANAGED, backup: {retention: {keep: 0}}
+                    false | MANAGED, backup: {s3: {region: eu-1}}
+                    false | MANAGED, backup: {secondary: {}}
+                    true  | MANAGED, backup: {secondary: {enabled: false}}
+                    false | MANAGED, maintenance: {defrag: {threshold: 30%}}
+                    true  | MANAGED, drills: {enabled: false}
+                    """)
+    void agreesWithReaderOnRulesForSeveralKeys(boolean valid, String keys) {
+        var spec =
+                "{apiVersion: quorate.dev/v1, kind: EtcdCluster, metadata: {name: a}, spec: {%s}}"
+                        .formatted(keys)
+                        .replace("EXTERNAL", "external: {endpoints: ['https://a:1']}")
+                        .replace("MANAGED", "members: 1, hosts: [{name: a, address: 192.0.2.1}]");
+
+        assertThat(new SpecText(spec).problems().isEmpty()).isEqualTo(valid);
+        assertThat(SpecSchema.accepts(spec)).isEqualTo(valid);
     }
 
     private static Change change(String kind, List<String> lines, int at, String instead) {

@@ -8,9 +8,10 @@ import dev.quorate.manager.spec.yaml.Field;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
-/// Decodes `spec.etcd.flags`.
-final class FlagsDecoder {
+/// Reads and writes `spec.etcd.flags`.
+final class FlagsFormat {
     /// More than any etcd version has.
     private static final int FLAGS_MAX = 200;
 
@@ -26,15 +27,33 @@ final class FlagsDecoder {
 
     private final Optional<FlagNames> known;
 
-    private FlagsDecoder(Optional<FlagNames> known) {
+    private FlagsFormat(Optional<FlagNames> known) {
         this.known = known;
     }
 
-    /// Returns the flags by name, with values in etcd's format.
+    /// Returns the type of the flags by name, with values in etcd's format.
     ///
     /// @param known the flags that etcd supports; empty to skip that check
-    static Map<String, String> flags(Field field, Optional<FlagNames> known) {
-        var decoder = new FlagsDecoder(known);
+    static ValueType<Map<String, String>> type(Optional<FlagNames> known) {
+        return new ValueType<>(
+                (field, _) -> Optional.of(flags(field, known)),
+                FlagsFormat::yaml,
+                REMEDY,
+                "type: object, propertyNames: {pattern: '^[a-z][a-z0-9]*(-[a-z0-9]+)*$'},"
+                        + " additionalProperties: {type: [string, number, boolean]}");
+    }
+
+    private static String yaml(Map<String, String> flags) {
+        var lines = new StringBuilder();
+        for (var flag : new TreeMap<>(flags).entrySet()) {
+            var value = ValueType.quoted(new EtcdFlag(flag.getKey()).readable(flag.getValue()));
+            lines.append(flag.getKey()).append(": ").append(value).append('\n');
+        }
+        return ValueType.block(lines.toString());
+    }
+
+    private static Map<String, String> flags(Field field, Optional<FlagNames> known) {
+        var decoder = new FlagsFormat(known);
         var entries = field.entries(REMEDY);
         if (entries.size() > FLAGS_MAX) {
             field.refuse(

@@ -1,0 +1,131 @@
+package dev.quorate.manager.spec.codec;
+
+import static dev.quorate.manager.spec.codec.ValueType.text;
+
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.codec.Keys.Decoder;
+import dev.quorate.manager.spec.value.Excerpt;
+import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Declares `spec.external`.
+final class ExternalFormat {
+    private static final Pattern URL =
+            Pattern.compile("https?://([\\w.-]+|\\[[0-9A-Fa-f:.]+]):\\d{1,5}");
+    private static final int PORT_MAX = 65_535;
+    private static final ValueType<List<URI>> ENDPOINTS =
+            ValueType.list(
+                    ExternalFormat::url,
+                    "list client URLs, for example [\"https://192.0.2.11:2379\"]",
+                    "type: string, pattern: '^https?://[^/@]+:[0-9]+$'");
+    private static final ValueType<Path> FILE =
+            text(ExternalFormat::file, "use an absolute path").pattern("^/");
+    private static final ValueType<String> USER =
+            text(ExternalFormat::user, "use the name of an etcd user that has the root role")
+                    .pattern("^[^:]+$");
+    private static final ValueType<Installation> INSTALLATION =
+            ValueType.plain(
+                    ExternalFormat::installation,
+                    Installation::label,
+                    "use kubeadm, kubespray, k3s, rke2, debian or other",
+                    "enum: " + Stream.of(Installation.values()).map(Installation::label).toList());
+
+    private ExternalFormat() {}
+
+    static Decoder<ExternalSpec> declare(Keys<ExternalSpec> keys) {
+        var endpoints =
+                keys.key("endpoints", ENDPOINTS, ExternalSpec::endpoints)
+                        .required("Client URLs. The other members come from the member list.");
+        var tls = keys.mapping("tls", "The files for https endpoints.");
+        var caFile =
+                tls.keyIf("caFile", FILE, ExternalSpec::caFile)
+                        .optional("The CAs of the servers. Default: the CAs of this machine.");
+        var client = client(tls.ifPresent(ExternalSpec::client));
+        var login = login(keys.mapping("auth", "The etcd user.").ifPresent(ExternalSpec::login));
+        var installation =
+                keys.key("installation", INSTALLATION, ExternalSpec::installation)
+                        .byDefault("other", "Selects the restore procedure in the runbook.");
+        return in -> {
+            var urls = endpoints.read(in).orElse(List.of());
+            var schemes = urls.stream().map(URI::getScheme).distinct().toList();
+            if (schemes.size() > 1) {
+                endpoints.refuse(in, "mixes http and https", "use one scheme for all endpoints");
+            } else if (schemes.equals(List.of("http")) && tls.mapping.has(in)) {
+                tls.mapping.refuse(
+                        in, "has no effect on http endpoints", "use https endpoints, or remove it");
+            }
+            return new ExternalSpec(
+                    urls, caFile.read(in), client.get(in), login.get(in), installation.get(in));
+        };
+    }
+
+    private static Decoder<Optional<ClientCertificate>> client(Keys<ClientCertificate> keys) {
+        var cert =
+                keys.constraint("dependentRequired: {certFile: [keyFile], keyFile: [certFile]}")
+                        .key("certFile", FILE, ClientCertificate::certFile)
+                        .optional("The client certificate, if etcd requires one.");
+        var key = keys.key("keyFile", FILE, ClientCertificate::keyFile).optional("Its key.");
+        return in ->
+                cert.has(in) || key.has(in)
+                        ? both(cert.require(in), key.require(in), ClientCertificate::new)
+                        : Optional.empty();
+    }
+
+    private static Decoder<Optional<Login>> login(Keys<Login> keys) {
+        var user = keys.key("user", USER, Login::user).required("A user with the root role.");
+        var password =
+                keys.key("passwordFile", FILE, Login::passwordFile)
+                        .required("A file whose first line is the password.");
+        return in -> both(user.read(in), password.read(in), Login::new);
+    }
+
+    private static <A, B, T> Optional<T> both(
+            Optional<A> a, Optional<B> b, BiFunction<A, B, T> to) {
+        return a.flatMap(first -> b.map(second -> to.apply(first, second)));
+    }
+
+    /// Rejects etcdctl's `name:password` without repeating it.
+    private static String user(Scalar value) {
+        if (value.text().isEmpty() || value.text().contains(":")) {
+            throw new IllegalArgumentException("must be a user name without a password");
+        }
+        return value.text();
+    }
+
+    /// Does not repeat an invalid URL, which may contain a password.
+    private static URI url(Scalar value) {
+        var url = URL.matcher(value.text()).matches() ? URI.create(value.text()) : null;
+        if (url == null || url.getHost() == null || url.getPort() < 1 || url.getPort() > PORT_MAX) {
+            throw new IllegalArgumentException(
+                    "is not of the form https://HOST:PORT or http://HOST:PORT");
+        }
+        return url;
+    }
+
+    /// Does not repeat the value, which may be a password that was put here by mistake.
+    private static Path file(Scalar value) {
+        if (!value.text().startsWith("/")) {
+            throw new IllegalArgumentException("is not an absolute path");
+        }
+        return Path.of(value.text());
+    }
+
+    private static Installation installation(Scalar value) {
+        return Stream.of(Installation.values())
+                .filter(kind -> kind.label().equals(value.text()))
+                .findFirst()
+                .orElseThrow(() ->
+                        new IllegalArgumentException(
+                                Excerpt.of(value.text()) + " is not a known installation"));
+    }
+}
