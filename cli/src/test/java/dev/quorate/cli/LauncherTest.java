@@ -98,7 +98,8 @@ class LauncherTest {
                 run(bin, "version", Map.of("PATH", path, "QUORATE_JDK", "", "JAVA_HOME", chosen));
 
         assertThat(output).contains("no JDK 99 found");
-        assertThat(output.contains("installing openjdk-99-jdk-headless")).isEqualTo(installed);
+        assertThat(output.contains("running \"apt-get install openjdk-99-jdk-headless\""))
+                .isEqualTo(installed);
     }
 
     private String launch(Path bin, String language, String command)

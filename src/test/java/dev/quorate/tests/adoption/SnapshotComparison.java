@@ -20,28 +20,28 @@ import java.util.List;
 
 /// Reads a restored snapshot file with etcd's own tools, so that it can be compared with its
 /// source.
-final class SnapshotComparison {
+public final class SnapshotComparison {
     private static final JsonMapper JSON = new JsonMapper();
 
     private SnapshotComparison() {}
 
     /// Returns the arguments of etcdctl that print all keys at a revision; 0 is the latest.
-    static String[] getAll(long revision) {
+    public static String[] getAll(long revision) {
         return new String[] {"get", "", "--prefix", "--rev=" + revision, "--write-out=json"};
     }
 
     /// Returns the keys in the output of [#getAll], with their values, revisions and leases.
-    static List<JsonNode> keys(String output) {
+    public static List<JsonNode> keys(String output) {
         return JSON.readTree(output).path("kvs").valueStream().toList();
     }
 
     /// Returns the revision in any JSON response of etcdctl.
-    static long revision(String output) {
+    public static long revision(String output) {
         return JSON.readTree(output).findPath("revision").asLong();
     }
 
     /// Restores a file with etcdutl, starts etcd on it and returns all keys.
-    static List<JsonNode> keysIn(Path snapshot, Path scratch)
+    public static List<JsonNode> keysIn(Path snapshot, Path scratch)
             throws IOException, InterruptedException {
         var etcd = EtcdTestBinaries.of("3.6.16");
         var data = Files.createTempDirectory(scratch, "data").toString();

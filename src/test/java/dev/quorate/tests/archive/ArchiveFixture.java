@@ -47,7 +47,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /// A test fixture with a real etcd cluster, a backup store and the archivers between them.
-final class ArchiveFixture implements AutoCloseable {
+public final class ArchiveFixture implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofSeconds(90);
 
     /// Shorter intervals than in production, to keep the tests fast.
@@ -59,14 +59,14 @@ final class ArchiveFixture implements AutoCloseable {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final JsonMapper JSON = new JsonMapper();
 
-    final EtcdProcesses cluster;
-    final Path root;
+    public final EtcdProcesses cluster;
+    public final Path root;
     final SigningKey key;
     final BackupStore store;
-    final Etcd etcd;
+    public final Etcd etcd;
     final WatchClient changes;
     final BackupRepository backups;
-    final ChangeLog log;
+    public final ChangeLog log;
     final LineageId lineage;
     final AgeRecipients recipients;
     final AgeIdentities identities;
@@ -97,14 +97,14 @@ final class ArchiveFixture implements AutoCloseable {
         this.lineage = lineage;
     }
 
-    static ArchiveFixture start(Path root, String version, int members, String... flags)
+    public static ArchiveFixture start(Path root, String version, int members, String... flags)
             throws Exception {
         var address = new StoreAddress.Directory(root.resolve("store"));
         return start(
                 root, version, members, Stores.openOrCreate(address, StoreSettings.DEFAULT), flags);
     }
 
-    static ArchiveFixture start(
+    public static ArchiveFixture start(
             Path root, String version, int members, BackupStore store, String... flags)
             throws Exception {
         return start(root, version, members, store, AgeRecipients.NONE, AgeIdentities.NONE, flags);
@@ -214,19 +214,20 @@ final class ArchiveFixture implements AutoCloseable {
         }
     }
 
-    RunningArchiver archiver() {
+    public RunningArchiver archiver() {
         return archiver("spool", SETTINGS);
     }
 
-    RunningArchiver archiver(String spool, ArchiveSettings settings) {
+    public RunningArchiver archiver(String spool, ArchiveSettings settings) {
         return archiver(context(), spool, settings);
     }
 
-    RunningArchiver archiver(ArchiverContext context, String spool, ArchiveSettings settings) {
+    public RunningArchiver archiver(
+            ArchiverContext context, String spool, ArchiveSettings settings) {
         return run(context.archiver(spool, settings));
     }
 
-    RunningArchiver run(Archiver archiver) {
+    public RunningArchiver run(Archiver archiver) {
         var started = new RunningArchiver(archiver);
         running.add(started);
         return started;
@@ -237,7 +238,7 @@ final class ArchiveFixture implements AutoCloseable {
                 root, key, store, etcd, changes, lineage, this::endpoints, recipients);
     }
 
-    List<Endpoint> endpoints() {
+    public List<Endpoint> endpoints() {
         return cluster.members().stream()
                 .filter(EtcdProcess::isRunning)
                 .map(EtcdProcess::endpoint)
@@ -245,7 +246,7 @@ final class ArchiveFixture implements AutoCloseable {
     }
 
     /// Returns the cluster's current revision from any member that responds.
-    long revision() {
+    public long revision() {
         return await("a linearizable read")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(100))

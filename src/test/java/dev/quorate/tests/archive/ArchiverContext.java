@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 
 /// The dependencies of an archiver, in the test process or in a child process.
-record ArchiverContext(
+public record ArchiverContext(
         Path root,
         SigningKey key,
         BackupStore store,
@@ -29,7 +29,7 @@ record ArchiverContext(
         LineageId lineage,
         WatchSources sources,
         AgeRecipients recipients) {
-    static final String CLUSTER = "bench";
+    public static final String CLUSTER = "bench";
 
     BackupRepository backups() {
         return BackupRepository.open(store, CLUSTER);

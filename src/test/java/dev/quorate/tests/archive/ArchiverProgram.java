@@ -19,9 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Runs an archiver in a child process, so that a test can kill it.
-final class ArchiverProgram {
+public final class ArchiverProgram {
     private static final String AS_DAEMON = "as-daemon";
-    static final String FLUSH_SECONDS = "flush-seconds";
+    public static final String FLUSH_SECONDS = "flush-seconds";
     private static final String CALLS = "calls";
 
     /// The exit code of a process that was killed with SIGKILL.
@@ -40,7 +40,8 @@ final class ArchiverProgram {
     }
 
     /// Starts an archiver with the daemon's settings and JIT compilers, plus extra JVM options.
-    static Process startAsDaemon(ArchiveFixture bench, List<String> more) throws IOException {
+    public static Process startAsDaemon(ArchiveFixture bench, List<String> more)
+            throws IOException {
         var options = new ArrayList<String>();
         options.addAll(List.of("-XX:+UseSerialGC", "-Xmx256m", "-D" + AS_DAEMON + "=true"));
         options.addAll(more);

@@ -22,7 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// Checks that an encrypted archive is written and resumed without an identity, and that recipients
-/// can read it using only the tools listed in `docs/formats.md`.
+/// can read it using only the tools listed in `docs/reference/formats.md`.
 class EncryptedArchiveIT {
     private static final String VERSION = "3.6.16";
 
@@ -90,7 +90,7 @@ class EncryptedArchiveIT {
     }
 
     private void expectReadableWithStandardTools(ArchiveFixture bench) throws Exception {
-        var page = Files.readString(Shell.repository().resolve("docs/formats.md"));
+        var page = Files.readString(Shell.repository().resolve("docs/reference/formats.md"));
         var from = page.indexOf("head=$((8");
         var script = page.substring(from, page.indexOf("```", from)).replace("identity", "$id");
         for (var entry : bench.catalog().segments()) {

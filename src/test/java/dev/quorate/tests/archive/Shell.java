@@ -33,10 +33,11 @@ record Shell(Path directory) {
     /// Returns the root of the source tree.
     static Path repository() {
         var at = Path.of("").toAbsolutePath();
-        while (!Files.exists(at.resolve("docs/formats.md"))) {
+        while (!Files.exists(at.resolve("docs/reference/formats.md"))) {
             at =
                     Objects.requireNonNull(
-                            at.getParent(), "no parent directory contains docs/formats.md");
+                            at.getParent(),
+                            "no parent directory contains docs/reference/formats.md");
         }
         return at;
     }

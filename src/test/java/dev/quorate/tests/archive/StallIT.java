@@ -7,6 +7,7 @@ import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchStream;
 import dev.quorate.tests.archive.ArchiveFixture.RunningArchiver;
+import dev.quorate.tests.bench.PodWrites;
 
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.PutOption;

@@ -51,6 +51,18 @@ class DocumentationTest {
     private final Repository repository = Repository.current();
 
     @Test
+    void indexListsEveryPage() {
+        var docs = Repository.current().root().resolve("docs");
+        var pages =
+                Repository.current().files("docs", ".md").stream()
+                        .map(page -> docs.relativize(page).toString())
+                        .filter(page -> !page.equals("README.md") && !page.startsWith("adr/"));
+
+        assertThat(Repository.read(docs.resolve("README.md")))
+                .contains(pages.map("](%s)"::formatted).toList());
+    }
+
+    @Test
     void relativeLinksResolve() {
         List<String> broken = new ArrayList<>();
         for (Path page : pages()) {

@@ -39,9 +39,7 @@ class FormattingTest {
                                 .filter(this::differs)
                                 .map(repository::relative)
                                 .toList())
-                .as(
-                        "to reformat: mvn -Dquick -pl src/test -am test -Dtest=FormattingTest"
-                                + " -Dsurefire.failIfNoSpecifiedTests=false -Dformat=apply")
+                .as("to reformat: src/test/run format")
                 .isEmpty();
     }
 

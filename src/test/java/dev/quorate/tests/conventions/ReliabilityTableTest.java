@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /// Checks that the reliability tables cover the required failures and refer to existing tests.
 class ReliabilityTableTest {
     private static final String RELIABILITY = "docs/reference/reliability.md";
-    private static final String PEER_FAULTS = "docs/reference/peer-faults.md";
+    private static final String PEER_FAULTS = "docs/development/peer-faults.md";
     private static final Pattern ROW =
             Pattern.compile("^\\| ([A-Z]-?[0-9]+) \\|(.*)\\|([^|]*)\\|$", Pattern.MULTILINE);
     private static final Pattern NAME = Pattern.compile("`(\\w+)\\.(\\w+)`");

@@ -33,7 +33,7 @@ public final class DebianPackage {
         return built;
     }
 
-    static void build(Path directory, String option) {
+    public static void build(Path directory, String option) {
         var jar =
                 System.getProperty(
                         "tests.jar", Script.ROOT.resolve("cli/target/lib/quorate.jar").toString());

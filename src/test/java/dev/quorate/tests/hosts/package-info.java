@@ -1,5 +1,4 @@
-/// Fixtures for Debian hosts with systemd and SSH, kubeadm and Docker, and tests of the packages
-/// and of `daemon install` on such hosts.
+/// Fixtures for Debian hosts with systemd and SSH, kubeadm and Docker, and their own tests.
 @NullMarked
 package dev.quorate.tests.hosts;
 

@@ -13,10 +13,11 @@ import java.util.concurrent.TimeUnit;
 /// @param identity decrypts the backups
 /// @param recovery decrypts the escrow file
 /// @param unrelatedIdentity an identity that is not a recipient
-record EncryptionFixture(Path directory, Path identity, Path recovery, Path unrelatedIdentity) {
+public record EncryptionFixture(
+        Path directory, Path identity, Path recovery, Path unrelatedIdentity) {
     private static final int TOOL_DEADLINE_SECONDS = 60;
 
-    static EncryptionFixture in(Path directory) throws Exception {
+    public static EncryptionFixture in(Path directory) throws Exception {
         var identities =
                 new EncryptionFixture(
                         directory,
@@ -58,7 +59,7 @@ record EncryptionFixture(Path directory, Path identity, Path recovery, Path unre
     ///
     /// @param home the state directory, which also holds the member data
     /// @param backup additional lines for the `backup` section, indented by four spaces
-    Path writeSpec(Path home, int members, String backup) throws Exception {
+    public Path writeSpec(Path home, int members, String backup) throws Exception {
         var hosts = new ArrayList<String>();
         for (int i = 1; i <= members; i++) {
             hosts.add(

@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// Checks `docs/formats.md` against the contents of a real repository.
+/// Checks `docs/reference/formats.md` against the contents of a real repository.
 final class FormatsPage {
     private static final Pattern OBJECT = Pattern.compile("(?m)^\\| `([^`]+)` \\|");
     private static final String TIME = "\\\\d{8}T\\\\d{6}\\\\.\\\\d{3}Z";
@@ -54,12 +54,13 @@ final class FormatsPage {
     /// @return the object names
     static List<String> expectAllOf(Path folder) throws IOException {
         var at = Path.of("").toAbsolutePath();
-        while (!Files.exists(at.resolve("docs/formats.md"))) {
+        while (!Files.exists(at.resolve("docs/reference/formats.md"))) {
             at =
                     Objects.requireNonNull(
-                            at.getParent(), "docs/formats.md not found in any parent directory");
+                            at.getParent(),
+                            "docs/reference/formats.md not found in any parent directory");
         }
-        var page = new FormatsPage(Files.readString(at.resolve("docs/formats.md")));
+        var page = new FormatsPage(Files.readString(at.resolve("docs/reference/formats.md")));
         var objects = new ArrayList<String>();
         try (var files = Files.walk(folder)) {
             for (var file : files.filter(Files::isRegularFile).toList()) {

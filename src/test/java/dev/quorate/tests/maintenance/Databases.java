@@ -21,13 +21,13 @@ import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 
 /// Fills, inspects and corrupts the databases of members.
-final class Databases {
+public final class Databases {
     static final int MEBIBYTE = 1 << 20;
 
     private Databases() {}
 
     /// Writes keys of 1 MiB under a prefix.
-    static void fill(KeyValueClient client, String prefix, int mebibytes)
+    public static void fill(KeyValueClient client, String prefix, int mebibytes)
             throws EtcdException, InterruptedException {
         for (var i = 0; i < mebibytes; i++) {
             client.put(prefix + i, new byte[MEBIBYTE]);

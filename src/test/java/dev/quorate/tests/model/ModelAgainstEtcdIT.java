@@ -91,7 +91,7 @@ class ModelAgainstEtcdIT {
         var text =
                 new StringBuilder(
                         """
-                        # Results recorded from etcd %s, one line per action (see docs/simulation.md).
+                        # Results recorded from etcd %s, one line per action (see docs/development/simulation.md).
                         # In member lists, * marks the leader, ~ a learner and ? an unstarted member.
                         """
                                 .formatted(version));

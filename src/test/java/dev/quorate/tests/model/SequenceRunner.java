@@ -93,7 +93,7 @@ final class SequenceRunner implements AutoCloseable {
     private Optional<Result> playOnEtcd(Recording model) throws Exception {
         var own = Files.createDirectory(directory.resolve("" + directories.incrementAndGet()));
         try (var bench =
-                EtcdBench.of(
+                EtcdTestbed.of(
                         EtcdTestBinaries.of(model.version()),
                         http,
                         own,

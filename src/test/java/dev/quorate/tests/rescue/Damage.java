@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Random;
 
 /// The kinds of damage to a data directory that public reports of etcd failures describe.
-enum Damage {
+public enum Damage {
     /// The last commit's meta page reached the disk, but half of its other pages hold older
     /// content.
     DB_LOST_WRITE,
@@ -47,7 +47,7 @@ enum Damage {
     /// Damages a data directory in place. The same files and seed give the same damage.
     ///
     /// @return false if earlier damage left nothing that this kind applies to
-    boolean apply(Path directory, Random random) throws IOException {
+    public boolean apply(Path directory, Random random) throws IOException {
         var files = new MemberFiles(directory);
         var db = files.database();
         var pages = new DatabasePages(db);

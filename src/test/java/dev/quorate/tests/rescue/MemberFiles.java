@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Locates the files and log entries of a data directory, independently of Quorate's readers.
-record MemberFiles(Path directory) {
+public record MemberFiles(Path directory) {
     private static final int ENTRY = 2;
     private static final int SNAPSHOT = 5;
 
@@ -20,11 +20,11 @@ record MemberFiles(Path directory) {
         }
     }
 
-    Path database() {
+    public Path database() {
         return directory.resolve("member/snap/db");
     }
 
-    List<Path> logs() throws IOException {
+    public List<Path> logs() throws IOException {
         return list("member/wal", ".wal");
     }
 

@@ -203,7 +203,7 @@ class TamperedStoreIT {
                 Files.readAllBytes(document), new TypeReference<TreeMap<String, Object>>() {});
     }
 
-    /// Signs as described in `docs/formats.md`, with the attacker's key.
+    /// Signs as described in `docs/reference/formats.md`, with the attacker's key.
     private static byte[] signed(Map<String, ?> content) {
         var fields = new TreeMap<String, Object>(content);
         fields.remove("signature");

@@ -29,13 +29,14 @@ import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
 /// Runs a single-member cluster with a configurable snapshot schedule.
-record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
+public record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (\\w+) ");
     private static final Pattern CREATED_AT = Pattern.compile("\"createdAt\"\\s*:\\s*\"[^\"]+\"");
 
     /// @param cron the snapshot schedule
-    static ScheduledCluster create(Quorate quorate, String name, String cron) throws Exception {
+    public static ScheduledCluster create(Quorate quorate, String name, String cron)
+            throws Exception {
         var cluster = quorate.create(name, 1, "3.6.16");
         var file = cluster.directory().resolve("cluster.yaml");
         var spec = Files.readString(file);
@@ -62,11 +63,11 @@ record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
         return cluster.encrypt(directory);
     }
 
-    RunningCommand startDaemon() throws IOException {
+    public RunningCommand startDaemon() throws IOException {
         return quorate.start("daemon", "run", "--listen", "off");
     }
 
-    RunningCommand startDaemon(int port) throws IOException {
+    public RunningCommand startDaemon(int port) throws IOException {
         return quorate.start("daemon", "run", "--listen", "127.0.0.1:" + port);
     }
 
@@ -159,7 +160,7 @@ record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
     }
 
     /// Writes a key and waits until it is archived.
-    void awaitArchived(String key) throws Exception {
+    public void awaitArchived(String key) throws Exception {
         var endpoint = cluster.endpoints().getFirst();
         var written =
                 new JsonMapper()

@@ -18,11 +18,11 @@ import java.time.Instant;
 import java.util.Map;
 
 /// Runs the single-member cluster `prod`, whose spec names a secondary store.
-record SecondaryCluster(ScheduledCluster scheduled) {
+public record SecondaryCluster(ScheduledCluster scheduled) {
     static final Duration DEADLINE = Duration.ofMinutes(3);
 
     /// @param secondary the section of the spec, in flow style
-    static SecondaryCluster create(Quorate quorate, String secondary) throws Exception {
+    public static SecondaryCluster create(Quorate quorate, String secondary) throws Exception {
         // No scheduled snapshot is due during a test.
         var cluster = new SecondaryCluster(ScheduledCluster.create(quorate, "prod", "0 0 29 2 *"));
         cluster.addToBackup("secondary: " + secondary);
@@ -30,13 +30,13 @@ record SecondaryCluster(ScheduledCluster scheduled) {
     }
 
     /// Returns the section for a bucket that only the AWS profile `dr` can use.
-    static String bucket(String name, URI endpoint) {
+    public static String bucket(String name, URI endpoint) {
         return "{store: 's3://%s', s3: {endpoint: '%s', pathStyle: true, profile: dr}}"
                 .formatted(name, endpoint);
     }
 
     /// Writes the profile `dr`, and returns variables whose own keys the server rejects.
-    static Map<String, String> credentials(Path directory) throws IOException {
+    public static Map<String, String> credentials(Path directory) throws IOException {
         var config =
                 Files.writeString(
                         directory.resolve("aws-config"),
@@ -61,20 +61,20 @@ record SecondaryCluster(ScheduledCluster scheduled) {
                 Files.readString(spec()).replace("  backup:\n", "  backup:\n    " + line + "\n"));
     }
 
-    CommandRun run(String command) {
+    public CommandRun run(String command) {
         return run(scheduled.quorate().home(), command);
     }
 
-    static CommandRun run(Path home, String command) {
+    public static CommandRun run(Path home, String command) {
         return new InProcessCli(home).run(command.split(" "));
     }
 
-    JsonNode secondary() {
+    public JsonNode secondary() {
         return scheduled.status().json().path("protection").path("secondary");
     }
 
     /// Waits until the secondary has everything that the primary has now.
-    void awaitCopy() {
+    public void awaitCopy() {
         var now = Instant.now();
         Awaitility.await("a complete copy")
                 .atMost(DEADLINE)

@@ -81,7 +81,7 @@ class EncryptedBackupIT {
         var peer = "http://127.0.0.1:" + Ports.free();
         var client = "http://127.0.0.1:" + Ports.free();
         var data = directory.resolve("by-hand");
-        var page = Files.readString(repository().resolve("docs/formats.md"));
+        var page = Files.readString(repository().resolve("docs/reference/formats.md"));
         var from = page.indexOf("```\n", page.indexOf("## Manual restore")) + 4;
         var commands =
                 page.substring(from, page.indexOf("```", from))
@@ -126,10 +126,11 @@ class EncryptedBackupIT {
 
     private static Path repository() {
         var at = Path.of("").toAbsolutePath();
-        while (!Files.exists(at.resolve("docs/formats.md"))) {
+        while (!Files.exists(at.resolve("docs/reference/formats.md"))) {
             at =
                     Objects.requireNonNull(
-                            at.getParent(), "no parent directory contains docs/formats.md");
+                            at.getParent(),
+                            "no parent directory contains docs/reference/formats.md");
         }
         return at;
     }

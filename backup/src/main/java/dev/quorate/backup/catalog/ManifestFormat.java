@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Converts a [Manifest] to and from its JSON fields, which `docs/formats.md` describes.
+/// Converts a [Manifest] to and from its JSON fields, which `docs/reference/formats.md` describes.
 public final class ManifestFormat {
     private static final String COMPRESSION = "zstd";
     private static final String ENCRYPTION = "age";

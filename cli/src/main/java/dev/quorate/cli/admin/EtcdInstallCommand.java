@@ -23,7 +23,8 @@ import java.nio.file.Path;
             "Install an etcd release into the cache",
             "Quorate tries the official release archive, then a build from Go modules, then"
                     + " Debian's packages. Commands that need a missing release install it"
-                    + " automatically. Use --from on machines without network access."
+                    + " automatically, but never run apt. Use --from on machines without network"
+                    + " access."
         },
         footer = {
             "  quorate etcd install 3.6.16",

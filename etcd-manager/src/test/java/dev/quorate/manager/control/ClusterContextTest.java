@@ -194,6 +194,38 @@ class ClusterContextTest {
         }
     }
 
+    @Test
+    void errorAfterAStepDoesNotClaimThatNothingWasChanged(@TempDir Path directory)
+            throws Exception {
+        var spec = spec(directory);
+        var missing = ErrorCode.ETCD_NOT_FOUND.error("etcd is gone", "quorate etcd list");
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
+                var lock = cluster.lock(Role.OPERATION, "create", "ann")) {
+            assertThatThrownBy(() ->
+                            cluster.context()
+                                    .run(
+                                            request(
+                                                    new Intent.Create(
+                                                            "c-1", Placement.initial(spec))),
+                                            lock,
+                                            _ -> {
+                                                throw missing;
+                                            },
+                                            Optional.empty(),
+                                            OperationListener.none()))
+                    .isInstanceOfSatisfying(
+                            OperatorException.class,
+                            failed -> {
+                                assertThat(failed.problem()).isEqualTo("etcd is gone");
+                                assertThat(failed.unchanged())
+                                        .matches(
+                                                "Stopped after \\d+ steps?\\. No further step was"
+                                                        + " started\\.");
+                            });
+        }
+        assertThat(missing.unchanged()).isEqualTo("Nothing was changed.");
+    }
+
     private static EtcdBinaries binaries(Path directory) {
         var digest = new Sha256("0".repeat(64));
         return new EtcdBinaries(

@@ -4,7 +4,7 @@ package dev.quorate.manager.simulation;
 public final class Violation extends Error {
     private final String invariant;
 
-    /// @param invariant the invariant's name, as listed in `docs/simulation.md`
+    /// @param invariant the invariant's name, as listed in `docs/development/simulation.md`
     public Violation(String invariant, String what) {
         super(invariant + ": " + what, null, false, false);
         this.invariant = invariant;

@@ -1,5 +1,5 @@
 /// Runs the real backup, archive, retention and restore code against a deterministic model of the
-/// store and of etcd. See `docs/simulation.md`.
+/// store and of etcd. See `docs/development/simulation.md`.
 @NullMarked
 package dev.quorate.restore.simulation;
 

@@ -5,7 +5,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.zip.CRC32C;
 
-/// Defines the constants of the segment format, which `docs/formats.md` describes byte by byte.
+/// Defines the constants of the segment format, which `docs/reference/formats.md` describes byte by
+/// byte.
 public final class SegmentFormat {
     /// The format version of unencrypted segments.
     static final int PLAIN = 1;

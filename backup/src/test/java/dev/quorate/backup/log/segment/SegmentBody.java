@@ -4,7 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// Builds a segment body record by record, as specified in `docs/formats.md`.
+/// Builds a segment body record by record, as specified in `docs/reference/formats.md`.
 final class SegmentBody {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private int changes;

@@ -47,13 +47,7 @@ final class DebianPackages implements BinarySource {
             throws IOException, InterruptedException {
         var scratch = workspace.scratch();
         progress.phase("Searching apt for etcd " + version);
-        var offered = offered(scratch);
-        if (offered.isEmpty() && machine.root()) {
-            progress.phase("Updating apt package lists");
-            run(FETCH_TIMEOUT, scratch, "apt-get", "update");
-            offered = offered(scratch);
-        }
-        var chosen = choose(offered, version);
+        var chosen = choose(offered(scratch), version);
         progress.phase("Downloading " + String.join(", ", chosen));
         var download = new ArrayList<>(List.of("download"));
         download.addAll(chosen);

@@ -56,10 +56,7 @@ public final class EtcdReleases {
         this.probe = new VersionProbe(machine, platform);
         var official = new OfficialArchive(machine, platform);
         var go = new GoModules(machine, platform);
-        this.sources =
-                crossPlatform()
-                        ? List.of(official, go)
-                        : List.of(official, go, new DebianPackages(machine));
+        this.sources = List.of(official, go);
     }
 
     /// Returns the releases for the platform of a server.
@@ -102,7 +99,10 @@ public final class EtcdReleases {
             return found.get();
         }
         refuseKnownBad(version);
-        return fetch(version, progress, reasons);
+        if (!crossPlatform()) {
+            reasons.add("Debian packages: tried only by `%s`".formatted(installCommand(version)));
+        }
+        return fetch(version, sources, progress, reasons);
     }
 
     /// Installs a version in the cache, replacing cached binaries that were modified. Installs
@@ -119,7 +119,12 @@ public final class EtcdReleases {
             configured.get().verify();
             return configured.get();
         }
-        return fetch(version, progress, reasons);
+        // Only this explicit request may run apt.
+        var all = new ArrayList<>(sources);
+        if (!crossPlatform()) {
+            all.add(new DebianPackages(machine));
+        }
+        return fetch(version, all, progress, reasons);
     }
 
     /// Installs a version from a local release archive or directory. Importing a directory also
@@ -259,9 +264,13 @@ public final class EtcdReleases {
         return Optional.empty();
     }
 
-    private EtcdBinaries fetch(EtcdVersion version, ReleaseProgress progress, List<String> reasons)
+    private EtcdBinaries fetch(
+            EtcdVersion version,
+            List<BinarySource> from,
+            ReleaseProgress progress,
+            List<String> reasons)
             throws IOException, InterruptedException {
-        return cache.install(version, sources, progress, reasons)
+        return cache.install(version, from, progress, reasons)
                 .orElseThrow(() -> notFound(version, reasons));
     }
 

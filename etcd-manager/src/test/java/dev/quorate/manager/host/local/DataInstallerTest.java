@@ -75,7 +75,8 @@ class DataInstallerTest {
     void copiesFromOtherFileSystemAfterInterruptedCopy() throws Exception {
         Assumptions.assumeTrue(
                 Files.isWritable(MEMORY)
-                        && !Files.getFileStore(MEMORY).equals(Files.getFileStore(scratch)));
+                        && !Files.getFileStore(MEMORY).equals(Files.getFileStore(scratch)),
+                "needs a writable /dev/shm on another file system");
         var elsewhere = Files.createTempDirectory(MEMORY, "placement");
         try {
             var prepared = prepared(elsewhere.resolve("member"));

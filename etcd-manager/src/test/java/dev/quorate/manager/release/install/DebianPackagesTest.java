@@ -43,12 +43,10 @@ class DebianPackagesTest {
                 """
                 echo "$5 $6 $7" >> LOG
                 case "$5" in
-                    update) echo 'etcd-server | 3.4.22-1 | x Packages' > OFFERS ;;
                     download) echo > a.deb; echo > b.deb ;;
                 esac
                 """
-                        .replace("LOG", log.toString())
-                        .replace("OFFERS", bench.directory("offers").toString()));
+                        .replace("LOG", log.toString()));
         bench.program(
                 "dpkg-deb",
                 "/bin/mkdir -p \"$3/usr/bin\"; /bin/cp %s/* \"$3/usr/bin\"\n".formatted(built));
@@ -83,14 +81,25 @@ class DebianPackagesTest {
     }
 
     @Test
-    void updatesEmptyPackageListsOnlyAsRoot() throws Exception {
+    void neverUpdatesThePackageLists() {
+        bench.as("root");
+
         assertThat(failure("3.4.23"))
                 .contains("Debian packages: etcd is not in the apt package lists");
         assertThat(log).doesNotExist();
+    }
 
-        bench.as("root");
-        assertThat(failure("3.4.23")).contains("Debian packages: apt offers 3.4.22-1, not 3.4.23");
-        assertThat(log).content().startsWith("update");
+    @Test
+    void commandThatNeedsAReleaseDoesNotRunApt() throws Exception {
+        offers(OFFERS);
+
+        var refused =
+                InstallReleaseTest.refusal(
+                        () -> bench.releases().obtain(WANTED, ReleaseProgress.SILENT));
+
+        assertThat(refused.problem())
+                .contains("Debian packages: tried only by `quorate etcd install 3.4.23`");
+        assertThat(log).doesNotExist();
     }
 
     private Path offers(String text) throws IOException {

@@ -149,7 +149,7 @@ class SpecFileTest {
     void reportsPermissionDenied() throws IOException {
         Files.writeString(file, SpecText.good().text());
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("-wx------"));
-        assumeTrue(!Files.isReadable(file), "this user bypasses file permissions");
+        assumeTrue(!Files.isReadable(file), "needs an unprivileged user");
 
         assertThat(problem(file)).startsWith(file + ": cannot be read: permission denied;");
     }

@@ -92,7 +92,7 @@ class StateDirectoryTest {
     void inaccessibleDirectoryFailsInsteadOfReadingAsEmpty() throws IOException {
         var stateDirectory = Files.createDirectory(directory.resolve("home"));
         Files.setPosixFilePermissions(stateDirectory, Set.of());
-        assumeTrue(!Files.isReadable(stateDirectory), "this user may read everything");
+        assumeTrue(!Files.isReadable(stateDirectory), "needs an unprivileged user");
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> StateDirectory.open(stateDirectory))

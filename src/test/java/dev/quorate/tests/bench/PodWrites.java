@@ -1,0 +1,171 @@
+package dev.quorate.tests.bench;
+
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
+
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.KV;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.PutOption;
+
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Simulates a busy Kubernetes cluster: many writers update the status of the same pods as fast as
+/// the member allows. `PodWrites COUNT` sends COUNT puts to the cluster that the `ETCDCTL_*`
+/// variables identify.
+public final class PodWrites implements AutoCloseable {
+    /// The number of puts per transaction.
+    public static final int OPERATIONS = 100;
+
+    /// The number of writers used for the published comparison.
+    private static final int WRITERS = 128;
+
+    static final int HOT_KEYS = 20_000;
+    private static final int VALUE_BYTES = 256;
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final double SECOND_NANOS = 1e9;
+
+    private final Client client;
+
+    private PodWrites(Client client) {
+        this.client = client;
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        try (var writes = fromEnvironment()) {
+            writes.put(Integer.parseInt(arguments[0]));
+        }
+    }
+
+    /// Connects to the cluster that the `ETCDCTL_*` variables identify.
+    static PodWrites fromEnvironment() throws Exception {
+        var tls =
+                ClientCredentials.mutualTls(
+                        Path.of(System.getenv("ETCDCTL_CACERT")),
+                        Path.of(System.getenv("ETCDCTL_CERT")),
+                        Path.of(System.getenv("ETCDCTL_KEY")));
+        var address = URI.create(System.getenv("ETCDCTL_ENDPOINTS"));
+        return to(new Endpoint(address.getHost(), address.getPort()), tls);
+    }
+
+    public static PodWrites to(Endpoint endpoint, ClientCredentials tls) throws Exception {
+        return new PodWrites(
+                Client.builder()
+                        .endpoints("https://" + endpoint)
+                        .sslContext(builder ->
+                                builder.trustManager(tls.caFile().orElseThrow().toFile())
+                                        .keyManager(
+                                                tls.client().orElseThrow().certFile().toFile(),
+                                                tls.client().orElseThrow().keyFile().toFile()))
+                        .waitForReady(false)
+                        .build());
+    }
+
+    /// The measurements of one load.
+    ///
+    /// @param latencies the duration of each call in nanoseconds, in ascending order
+    record Result(int events, double seconds, long[] latencies) {
+        double milliseconds(double share) {
+            return latencies[(int) (latencies.length * share)] / 1e6;
+        }
+    }
+
+    /// Sends single puts, one per revision.
+    Result put(int count) throws Exception {
+        return load(count, 1, (keys, number) -> await(keys.put(key(number), value(number))));
+    }
+
+    /// Sends transactions of [#OPERATIONS] puts.
+    Result transactions(int count) throws Exception {
+        return load(
+                count,
+                OPERATIONS,
+                (_, number) -> {
+                    var puts = new ArrayList<Op>();
+                    for (int i = 0; i < OPERATIONS; i++) {
+                        var event = number * OPERATIONS + i;
+                        puts.add(Op.put(key(event), value(event), PutOption.DEFAULT));
+                    }
+                    commit(puts);
+                });
+    }
+
+    /// Commits the puts in one transaction.
+    public void commit(List<Op> puts) throws Exception {
+        await(client.getKVClient().txn().Then(puts.toArray(Op[]::new)).commit());
+    }
+
+    /// One request of a writer.
+    private interface Write {
+        void write(KV keys, int number) throws Exception;
+    }
+
+    private Result load(int calls, int eventsEach, Write write) throws Exception {
+        var latencies = new long[calls];
+        var next = new AtomicInteger();
+        var keys = client.getKVClient();
+        Callable<Boolean> writer =
+                () -> {
+                    for (int call = next.getAndIncrement();
+                            call < calls;
+                            call = next.getAndIncrement()) {
+                        var began = System.nanoTime();
+                        write.write(keys, call);
+                        latencies[call] = System.nanoTime() - began;
+                    }
+                    return true;
+                };
+        var began = System.nanoTime();
+        try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var done : writers.invokeAll(Collections.nCopies(WRITERS, writer))) {
+                done.get();
+            }
+        }
+        var seconds = (System.nanoTime() - began) / SECOND_NANOS;
+        Arrays.sort(latencies);
+        return new Result(calls * eventsEach, seconds, latencies);
+    }
+
+    private static <T> T await(Future<T> call)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        return call.get(CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    /// Spreads the writes deterministically over the hot keys.
+    private static ByteSequence key(int number) {
+        var hot = Math.floorMod(number * 2_654_435_761L, HOT_KEYS);
+        return bytes("/registry/pods/default/workload-%06d".formatted(hot));
+    }
+
+    private static ByteSequence value(int number) {
+        var text =
+                "{\"kind\":\"Pod\",\"uid\":\"%016x\",\"phase\":\"Running\"}"
+                        .formatted(number * 31L);
+        return bytes(text.repeat(1 + VALUE_BYTES / text.length()).substring(0, VALUE_BYTES));
+    }
+
+    public static ByteSequence bytes(String text) {
+        return ByteSequence.from(text, StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

@@ -1,0 +1,49 @@
+package dev.quorate.tests.restores;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.inspection.EncryptionFixture;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// Tests recovery in place when the backups are encrypted or unavailable.
+@Tag("full")
+class EncryptedInPlaceIT {
+    @RegisterExtension final Quorate quorate = Quorate.forEachTest();
+
+    @Test
+    void needsIdentityAndStoreOnlyToRecoverFromBackups(@TempDir Path directory) throws Exception {
+        var keys = EncryptionFixture.in(directory);
+        quorate.succeed(
+                "cluster", "create", "-f", keys.writeSpec(quorate.home(), 1, "").toString());
+        var cluster = quorate.cluster("dev", "3.6.16");
+        var endpoint = cluster.endpoints().getFirst();
+        cluster.etcdctl(endpoint, "put", "config", "backed up");
+        quorate.succeed("backup", "now", "-c", "dev");
+        cluster.etcdctl(endpoint, "put", "config", "latest");
+        var restore = "restore run -c dev --latest --in-place --confirm dev";
+
+        quorate.run(restore.split(" ")).expectRefusal(12, "--identity");
+        quorate.succeed((restore + " --identity " + keys.identity()).split(" "));
+        assertThat(cluster.etcdctl(endpoint, "get", "config")).contains("backed up");
+
+        Files.move(quorate.home().resolve("store"), quorate.home().resolve("unmounted"));
+        var undo = quorate.succeed("restore", "undo", "-c", "dev", "--confirm", "dev");
+
+        assertThat(undo.err()).contains("warning: cannot save the current state");
+        assertThat(cluster.etcdctl(endpoint, "get", "config")).contains("latest");
+        assertThat(cluster.status().toString())
+                .contains("the restored data has no backup", "quorate backup now -c dev");
+        Files.move(quorate.home().resolve("unmounted"), quorate.home().resolve("store"));
+        quorate.succeed("backup", "now", "-c", "dev");
+        assertThat(cluster.status().toString()).doesNotContain("has no backup");
+        assertThat(quorate.run("cluster", "status", "dev").out()).contains("any revision from");
+    }
+}
