@@ -194,6 +194,42 @@ class ClusterContextTest {
         }
     }
 
+    @Test
+    void errorAfterAStepDoesNotClaimThatNothingWasChanged(@TempDir Path directory)
+            throws Exception {
+        var spec = spec(directory);
+        var missing = ErrorCode.ETCD_NOT_FOUND.error("etcd is gone", "quorate etcd list");
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
+                var lock = cluster.lock(Role.OPERATION, "create", "ann")) {
+            var create =
+                    request(
+                            new Intent.Create(
+                                    cluster.record().incarnation(), Placement.initial(spec)));
+            ClusterReconciler.Binaries none =
+                    _ -> {
+                        throw missing;
+                    };
+            assertThatThrownBy(() ->
+                            cluster.context()
+                                    .run(
+                                            create,
+                                            lock,
+                                            none,
+                                            Optional.empty(),
+                                            OperationListener.none()))
+                    .isInstanceOfSatisfying(
+                            OperatorException.class,
+                            failed -> {
+                                assertThat(failed.problem()).isEqualTo("etcd is gone");
+                                assertThat(failed.unchanged())
+                                        .matches(
+                                                "Stopped after \\d+ steps?\\. No further step was"
+                                                        + " started\\.");
+                            });
+        }
+        assertThat(missing.unchanged()).isEqualTo("Nothing was changed.");
+    }
+
     private static EtcdBinaries binaries(Path directory) {
         var digest = new Sha256("0".repeat(64));
         return new EtcdBinaries(
@@ -221,8 +257,8 @@ class ClusterContextTest {
 
     private static ClusterRegistry clusters(Path directory) throws IOException {
         var begun = Instant.now();
-        var looks = new AtomicLong();
-        InstantSource clock = () -> begun.plusMillis(looks.incrementAndGet());
+        var readings = new AtomicLong();
+        InstantSource clock = () -> begun.plusMillis(readings.incrementAndGet());
         return new ClusterRegistry(
                 StateDirectory.open(directory.resolve("home")), clock, new Random(1));
     }

@@ -56,10 +56,7 @@ public final class EtcdReleases {
         this.probe = new VersionProbe(machine, platform);
         var official = new OfficialArchive(machine, platform);
         var go = new GoModules(machine, platform);
-        this.sources =
-                crossPlatform()
-                        ? List.of(official, go)
-                        : List.of(official, go, new DebianPackages(machine));
+        this.sources = List.of(official, go);
     }
 
     /// Returns the releases for the platform of a server.
@@ -102,7 +99,7 @@ public final class EtcdReleases {
             return found.get();
         }
         refuseKnownBad(version);
-        return fetch(version, progress, reasons);
+        return fetch(version, false, progress, reasons);
     }
 
     /// Installs a version in the cache, replacing cached binaries that were modified. Installs
@@ -119,7 +116,7 @@ public final class EtcdReleases {
             configured.get().verify();
             return configured.get();
         }
-        return fetch(version, progress, reasons);
+        return fetch(version, true, progress, reasons);
     }
 
     /// Installs a version from a local release archive or directory. Importing a directory also
@@ -259,10 +256,19 @@ public final class EtcdReleases {
         return Optional.empty();
     }
 
-    private EtcdBinaries fetch(EtcdVersion version, ReleaseProgress progress, List<String> reasons)
+    /// @param explicit whether the user has asked for the installation. Only then may apt run.
+    private EtcdBinaries fetch(
+            EtcdVersion version, boolean explicit, ReleaseProgress progress, List<String> reasons)
             throws IOException, InterruptedException {
-        return cache.install(version, sources, progress, reasons)
-                .orElseThrow(() -> notFound(version, reasons));
+        var from = new ArrayList<>(sources);
+        if (explicit && !crossPlatform()) {
+            from.add(new DebianPackages(machine));
+        }
+        var installed = cache.install(version, from, progress, reasons);
+        if (!explicit && !crossPlatform()) {
+            reasons.add("Debian packages: tried only by `%s`".formatted(installCommand(version)));
+        }
+        return installed.orElseThrow(() -> notFound(version, reasons));
     }
 
     private static void refuseKnownBad(EtcdVersion version) {
