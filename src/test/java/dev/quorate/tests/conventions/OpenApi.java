@@ -3,6 +3,7 @@ package dev.quorate.tests.conventions;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.ErrorCode;
@@ -21,6 +22,7 @@ import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.ClusterSummary;
 import dev.quorate.app.status.DaemonStatus;
 
+import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.lang.reflect.ParameterizedType;
@@ -236,23 +238,27 @@ final class OpenApi {
         if (!schemas.containsKey(name)) {
             var schema = type("object");
             schemas.put(name, schema);
-            var properties = schema.putObject("properties");
-            var required = schema.putArray("required");
-            for (var component : record.getRecordComponents()) {
-                var accessor = component.getAccessor();
-                if (!accessor.isAnnotationPresent(JsonIgnore.class)) {
-                    var field =
-                            Optional.ofNullable(accessor.getAnnotation(JsonProperty.class))
-                                    .map(JsonProperty::value)
-                                    .orElse(component.getName());
-                    properties.set(field, schema(component.getGenericType()));
-                    if (!accessor.isAnnotationPresent(JsonInclude.class)) {
-                        required.add(field);
-                    }
+            addFields(record, schema.putObject("properties"), schema.putArray("required"));
+        }
+        return object().put("$ref", "#/components/schemas/" + name);
+    }
+
+    private void addFields(Class<?> record, ObjectNode properties, ArrayNode required) {
+        for (var component : record.getRecordComponents()) {
+            var accessor = component.getAccessor();
+            if (accessor.isAnnotationPresent(JsonUnwrapped.class)) {
+                addFields(component.getType(), properties, required);
+            } else if (!accessor.isAnnotationPresent(JsonIgnore.class)) {
+                var field =
+                        Optional.ofNullable(accessor.getAnnotation(JsonProperty.class))
+                                .map(JsonProperty::value)
+                                .orElse(component.getName());
+                properties.set(field, schema(component.getGenericType()));
+                if (!accessor.isAnnotationPresent(JsonInclude.class)) {
+                    required.add(field);
                 }
             }
         }
-        return object().put("$ref", "#/components/schemas/" + name);
     }
 
     private static ObjectNode type(String name) {

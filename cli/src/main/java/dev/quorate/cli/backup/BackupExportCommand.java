@@ -59,7 +59,7 @@ public final class BackupExportCommand extends RepositoryCommand {
                 .data(
                         "Exported revision %d to %s (%s, structure verified)"
                                 .formatted(
-                                        exported.backup().revision(),
+                                        exported.backup().origin().revision(),
                                         exported.file(),
                                         Text.size(exported.bytes())));
     }

@@ -57,8 +57,8 @@ public final class BackupImportCommand extends RepositoryCommand {
                                                 imported.created()
                                                         ? "imported"
                                                         : "was already imported",
-                                                backup.revision(),
-                                                Text.count(backup.keys(), "key")));
+                                                backup.origin().revision(),
+                                                Text.count(backup.contents().keys(), "key")));
                         terminal.data("  " + backup.location());
                         suggestRestore(scope.name(), backup.id());
                     });

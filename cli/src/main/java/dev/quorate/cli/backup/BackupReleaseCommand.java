@@ -32,7 +32,7 @@ public final class BackupReleaseCommand extends RepositoryCommand {
                 terminal()
                         .note(
                                 "Backup %s (revision %d) may have writes that exist nowhere else. Once it is released, retention can delete it."
-                                        .formatted(backup.id(), backup.revision()));
+                                        .formatted(backup.id(), backup.origin().revision()));
             }
             if (confirm.dryRun) {
                 terminal()

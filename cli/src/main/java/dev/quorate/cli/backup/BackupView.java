@@ -39,25 +39,25 @@ public final class BackupView {
                     new ArrayList<>(
                             List.of(
                                     backup.id(),
-                                    Text.age(Duration.between(backup.takenAt(), now)),
-                                    Long.toString(backup.revision()),
-                                    Long.toString(backup.keys()),
-                                    Text.size(backup.rawBytes()),
-                                    Text.size(backup.storedBytes()),
-                                    backup.etcdVersion(),
+                                    Text.age(Duration.between(backup.origin().takenAt(), now)),
+                                    Long.toString(backup.origin().revision()),
+                                    Long.toString(backup.contents().keys()),
+                                    Text.size(backup.contents().rawBytes()),
+                                    Text.size(backup.contents().storedBytes()),
+                                    backup.origin().etcdVersion(),
                                     backup.verification().level(),
-                                    backup.signer(),
+                                    backup.signature().signer(),
                                     note(backup)));
             if (wide) {
                 var compacted =
-                        backup.compactRevision() < 0
+                        backup.origin().compactRevision() < 0
                                 ? "never"
-                                : Long.toString(backup.compactRevision());
+                                : Long.toString(backup.origin().compactRevision());
                 cells.addAll(
                         List.of(
                                 Text.time(backup.verification().at()),
                                 compacted,
-                                backup.sourceMember(),
+                                backup.origin().sourceMember(),
                                 backup.lineage()));
             }
             table.row(cells.toArray(String[]::new));
@@ -92,11 +92,13 @@ public final class BackupView {
         return List.of(
                 "Backup %s created: revision %d, %s"
                         .formatted(
-                                backup.id(), backup.revision(), Text.count(backup.keys(), "key")),
+                                backup.id(),
+                                backup.origin().revision(),
+                                Text.count(backup.contents().keys(), "key")),
                 "  %s (%s compressed%s), %s"
                         .formatted(
-                                Text.size(backup.rawBytes()),
-                                Text.size(backup.storedBytes()),
+                                Text.size(backup.contents().rawBytes()),
+                                Text.size(backup.contents().storedBytes()),
                                 backup.encryption().isPresent() ? " and encrypted" : "",
                                 verified),
                 "  " + backup.location());
@@ -112,7 +114,8 @@ public final class BackupView {
                         "Cluster",
                         backup.imported()
                                 ? backup.cluster()
-                                : "%s (ID %s)".formatted(backup.cluster(), backup.clusterId())));
+                                : "%s (ID %s)"
+                                        .formatted(backup.cluster(), backup.checks().clusterId())));
         lines.add(field("Lineage", backup.lineage()));
         lines.add(
                 backup.imported()
@@ -121,28 +124,30 @@ public final class BackupView {
                                 "%s from %s (modified %s), etcd %s"
                                         .formatted(
                                                 Text.time(manifest.verifiedAt()),
-                                                backup.sourceMember(),
-                                                Text.time(backup.takenAt()),
-                                                backup.etcdVersion()))
+                                                backup.origin().sourceMember(),
+                                                Text.time(backup.origin().takenAt()),
+                                                backup.origin().etcdVersion()))
                         : field(
                                 "Taken",
                                 "%s from %s (ID %s), etcd %s, Quorate %s"
                                         .formatted(
-                                                Text.time(backup.takenAt()),
-                                                backup.sourceMember(),
+                                                Text.time(backup.origin().takenAt()),
+                                                backup.origin().sourceMember(),
                                                 manifest.source().member(),
-                                                backup.etcdVersion(),
+                                                backup.origin().etcdVersion(),
                                                 manifest.toolVersion())));
         var compacted =
-                backup.compactRevision() < 0
+                backup.origin().compactRevision() < 0
                         ? "never compacted"
-                        : "compacted at " + backup.compactRevision();
+                        : "compacted at " + backup.origin().compactRevision();
         lines.add(
                 field(
                         "Revision",
                         "%d (minimum required %d), %s"
                                 .formatted(
-                                        backup.revision(), backup.barrierRevision(), compacted)));
+                                        backup.origin().revision(),
+                                        backup.checks().barrierRevision(),
+                                        compacted)));
         backup.encryption()
                 .ifPresent(age ->
                         lines.add(field("Encrypted", "to " + String.join(", ", age.recipients()))));
@@ -150,12 +155,21 @@ public final class BackupView {
                 field(
                         "Content",
                         "%s, HashKV %d"
-                                .formatted(Text.count(backup.keys(), "key"), backup.hashKv())));
-        lines.add(field("Size", Text.size(backup.rawBytes()) + ", sha256 " + backup.sha256()));
+                                .formatted(
+                                        Text.count(backup.contents().keys(), "key"),
+                                        backup.checks().hashKv())));
+        lines.add(
+                field(
+                        "Size",
+                        Text.size(backup.contents().rawBytes())
+                                + ", sha256 "
+                                + backup.contents().sha256()));
         lines.add(
                 field(
                         "Stored",
-                        Text.size(backup.storedBytes()) + ", sha256 " + backup.storedSha256()));
+                        Text.size(backup.contents().storedBytes())
+                                + ", sha256 "
+                                + backup.checks().storedSha256()));
         lines.add(
                 field(
                         "Auth",
@@ -176,8 +190,9 @@ public final class BackupView {
         lines.add(
                 field(
                         "Signer",
-                        backup.signer()
-                                + backup.signerFingerprint()
+                        backup.signature().signer()
+                                + backup.signature()
+                                        .signerFingerprint()
                                         .map(key -> " (" + key + ")")
                                         .orElse("")));
         backup.suspicions().forEach(text -> lines.add(field("Suspect", text)));

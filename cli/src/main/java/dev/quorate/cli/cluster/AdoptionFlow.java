@@ -79,7 +79,7 @@ record AdoptionFlow(
                         .formatted(
                                 adopted.summary().name(),
                                 backup.id(),
-                                backup.revision(),
+                                backup.origin().revision(),
                                 backup.verification().level()));
         backup.suspicions()
                 .forEach(reason -> terminal.note("warning: the backup is suspect: " + reason));

@@ -59,9 +59,9 @@ public final class MemberTable {
                 member.id(),
                 member.host(),
                 cell(member.dbSizeInUse().map(Text::size)),
-                cell(member.raftTerm()),
-                cell(member.raftIndex()),
-                cell(member.appliedIndex()),
+                cell(member.raft().raftTerm()),
+                cell(member.raft().raftIndex()),
+                cell(member.raft().appliedIndex()),
                 cell(member.uptime().map(Text::age)),
                 String.join(",", member.alarms()));
     }

@@ -1,6 +1,7 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.VerificationEvidence;
@@ -13,38 +14,49 @@ import java.util.Optional;
 
 /// Describes one backup.
 ///
-/// @param signer `own`, `other`, `none` or `forged`, relative to the trusted key; `unverified` if
-///   no key is trusted
 /// @param source the catalog entry, for details that are not serialized
 public record BackupInfo(
         String id,
         String cluster,
         String lineage,
         String kind,
-        long revision,
-        long compactRevision,
-        Instant takenAt,
-        String etcdVersion,
-        String sourceMember,
-        long rawBytes,
-        long storedBytes,
-        String sha256,
-        long keys,
+        @JsonUnwrapped Origin origin,
+        @JsonUnwrapped Contents contents,
         Verification verification,
         boolean held,
         boolean imported,
         String location,
-        String clusterId,
-        String clusterUid,
-        long barrierRevision,
-        long hashKv,
-        String storedSha256,
+        @JsonUnwrapped Checks checks,
         Optional<Encryption> encryption,
-        String signer,
-        Optional<String> signerFingerprint,
+        @JsonUnwrapped Signature signature,
         List<String> suspicions,
         @JsonIgnore Backup source) {
     private static final String OWN = "own";
+
+    /// The point in the cluster's history at which a backup was taken, and the member that sent it.
+    public record Origin(
+            long revision,
+            long compactRevision,
+            Instant takenAt,
+            String etcdVersion,
+            String sourceMember) {}
+
+    /// The size of a snapshot before and after compression, its checksum and its number of keys.
+    public record Contents(long rawBytes, long storedBytes, String sha256, long keys) {}
+
+    /// The values that a backup is verified against.
+    public record Checks(
+            String clusterId,
+            String clusterUid,
+            long barrierRevision,
+            long hashKv,
+            String storedSha256) {}
+
+    /// The key that signed the manifest.
+    ///
+    /// @param signer `own`, `other`, `none` or `forged`, relative to the trusted key; `unverified`
+    ///   if no key is trusted
+    public record Signature(String signer, Optional<String> signerFingerprint) {}
 
     /// The highest verification level of a backup, and when it was last reached.
     public record Verification(String level, Instant at, Optional<Map<String, Object>> evidence) {}
@@ -68,15 +80,17 @@ public record BackupInfo(
                 manifest.cluster(),
                 manifest.lineage().text(),
                 "snapshot",
-                manifest.revision(),
-                manifest.compactRevision(),
-                manifest.takenAt(),
-                manifest.etcdVersion(),
-                manifest.source().name(),
-                manifest.raw().bytes(),
-                manifest.stored().bytes(),
-                manifest.raw().sha256(),
-                manifest.keys(),
+                new Origin(
+                        manifest.revision(),
+                        manifest.compactRevision(),
+                        manifest.takenAt(),
+                        manifest.etcdVersion(),
+                        manifest.source().name()),
+                new Contents(
+                        manifest.raw().bytes(),
+                        manifest.stored().bytes(),
+                        manifest.raw().sha256(),
+                        manifest.keys()),
                 new Verification(
                         backup.level().text(),
                         backup.verifiedAt(backup.level()),
@@ -84,23 +98,25 @@ public record BackupInfo(
                 backup.held(),
                 backup.lineage().imported(),
                 scope.address() + "/" + scope.repository().location(manifest),
-                manifest.clusterId(),
-                manifest.clusterUid(),
-                manifest.source().barrierRevision(),
-                manifest.hashKv(),
-                manifest.stored().sha256(),
+                new Checks(
+                        manifest.clusterId(),
+                        manifest.clusterUid(),
+                        manifest.source().barrierRevision(),
+                        manifest.hashKv(),
+                        manifest.stored().sha256()),
                 manifest.encryption()
                         .map(encryption -> new Encryption("age", encryption.recipients())),
-                signer,
-                backup.signatureStatus() instanceof SignatureStatus.Signed(var key)
-                        ? Optional.of(key.fingerprint())
-                        : Optional.empty(),
+                new Signature(
+                        signer,
+                        backup.signatureStatus() instanceof SignatureStatus.Signed(var key)
+                                ? Optional.of(key.fingerprint())
+                                : Optional.empty()),
                 manifest.suspicions(),
                 backup);
     }
 
     /// Returns whether the manifest is signed by the trusted key.
     public boolean trusted() {
-        return signer.equals(OWN);
+        return signature.signer.equals(OWN);
     }
 }

@@ -172,7 +172,11 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             scope.repository().fetch(backup.source().manifest(), file, transfer);
         }
         return new Exported(
-                backup.id(), file.toString(), backup.rawBytes(), backup.sha256(), backup);
+                backup.id(),
+                file.toString(),
+                backup.contents().rawBytes(),
+                backup.contents().sha256(),
+                backup);
     }
 
     /// Exempts a backup from retention.

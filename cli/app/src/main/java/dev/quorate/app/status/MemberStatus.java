@@ -1,6 +1,7 @@
 package dev.quorate.app.status;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
@@ -34,13 +35,15 @@ public record MemberStatus(
         Optional<String> peerUrl,
         Optional<Long> dbSize,
         Optional<Long> dbSizeInUse,
-        Optional<Long> raftTerm,
-        Optional<Long> raftIndex,
-        Optional<Long> appliedIndex,
+        @JsonUnwrapped Raft raft,
         List<String> alarms,
         Optional<String> problem,
         @JsonIgnore Optional<Long> lag,
         @JsonIgnore Optional<Duration> uptime) {
+    /// The position of a member in the Raft log.
+    public record Raft(
+            Optional<Long> raftTerm, Optional<Long> raftIndex, Optional<Long> appliedIndex) {}
+
     /// The state shown to operators. It refines [MemberView.State] with `STOPPED`, `SLOW`,
     /// `PARTITIONED`, `LEADERLESS` and `UNREACHABLE`.
     public enum State {
@@ -117,9 +120,10 @@ public record MemberStatus(
                                                 listed.member().peerUrls().stream().findFirst())),
                 response.map(Answered::dbSize),
                 response.map(Answered::dbSizeInUse),
-                response.map(Answered::raftTerm),
-                response.map(Answered::raftIndex),
-                response.map(Answered::appliedIndex),
+                new Raft(
+                        response.map(Answered::raftTerm),
+                        response.map(Answered::raftIndex),
+                        response.map(Answered::appliedIndex)),
                 response.map(Answered::alarms).orElse(List.of()),
                 host.flatMap(HostView::exitCause)
                         .map(HostView.ExitCause::text)

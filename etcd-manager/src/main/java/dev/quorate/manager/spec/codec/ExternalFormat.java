@@ -74,7 +74,9 @@ final class ExternalFormat {
                 keys.constraint("dependentRequired: {certFile: [keyFile], keyFile: [certFile]}")
                         .key("certFile", FILE, ClientCertificate::certFile)
                         .optional("The client certificate, if etcd requires one.");
-        var key = keys.key("keyFile", FILE, ClientCertificate::keyFile).optional("Its key.");
+        var key =
+                keys.key("keyFile", FILE, ClientCertificate::keyFile)
+                        .optional("The key of the client certificate.");
         return in ->
                 cert.has(in) || key.has(in)
                         ? both(cert.require(in), key.require(in), ClientCertificate::new)

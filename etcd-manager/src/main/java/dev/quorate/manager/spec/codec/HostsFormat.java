@@ -109,11 +109,11 @@ final class HostsFormat {
                                 "items: {anyOf: [{required: [address]}, {required: [local],"
                                         + " properties: {local: {const: true}}}]}");
         list = keys.mapping;
-        name = keys.key("name", NAME, item -> item.host.name()).required("Unique in the cluster.");
+        name = keys.key("name", NAME, item -> item.host.name()).required("The host's unique name.");
         address =
                 keys.key("address", ADDRESS, item -> item.host.address())
                         .byDefault(
-                                "127.0.0.1", "Peers and clients connect to it. Servers need one.");
+                                "127.0.0.1", "The IP address or DNS name. Required unless local.");
         zone =
                 keys.ifManaged(Item::zone)
                         .key("zone", ZONE, text -> text)
@@ -138,8 +138,7 @@ final class HostsFormat {
                                 .optional(overrides));
         commonSsh =
                 SshFormat.declare(
-                        spec.mapping("ssh", "How to log in. OpenSSH's configuration has the rest.")
-                                .of(SshFormat::common));
+                        spec.mapping("ssh", "SSH settings for all hosts.").of(SshFormat::common));
         etcd = spec.ifManaged(ClusterSpec::managed).mapping("etcd", "Settings for all members.");
         common =
                 new Placement(

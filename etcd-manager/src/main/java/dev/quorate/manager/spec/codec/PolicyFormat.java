@@ -54,7 +54,10 @@ final class PolicyFormat {
     private PolicyFormat() {}
 
     static Decoder<Policies> declare(Keys<Policies> spec) {
-        var backup = backup(spec.mapping("backup", "Backups.").of(Policies::backup));
+        var backup =
+                backup(
+                        spec.mapping("backup", "The backup stores, schedules and retention.")
+                                .of(Policies::backup));
         var goals = spec.mapping("objectives", "Recovery objectives, which cluster status checks.");
         var objectives =
                 goals.ifEnabled(all -> Optional.of(all.objectives()), PolicyFormat::objectives);
@@ -142,10 +145,10 @@ final class PolicyFormat {
         var recipients =
                 section.ifEnabled(
                         all -> Optional.of(all).filter(_ -> !all.isEmpty()),
-                        keys ->
-                                keys.key("recipients", RECIPIENTS, all -> all)
-                                                .required("The age public keys to encrypt for.")
-                                        ::read);
+                        keys -> {
+                            var key = keys.key("recipients", RECIPIENTS, all -> all);
+                            return key.required("The age public keys to encrypt for.")::read;
+                        });
         return in -> recipients.get(in).orElse(List.of());
     }
 
@@ -226,7 +229,9 @@ final class PolicyFormat {
         var text = "Minute, hour, day of month, month and day of week, or the Quartz format.";
         var key = keys.key("cron", CRON, CronSchedule::cron);
         var cron = byDefault.isEmpty() ? key.required(text) : key.byDefault(byDefault.get(), text);
-        var zone = keys.key("timeZone", ZONE, CronSchedule::zone).byDefault("UTC", "An IANA name.");
+        var zone =
+                keys.key("timeZone", ZONE, CronSchedule::zone)
+                        .byDefault("UTC", "An IANA time zone name, such as Europe/Berlin.");
         return in -> {
             var clocks = zone.get(in);
             return cron.read(in).or(cron::defaultValue).map(due -> new CronSchedule(due, clocks));

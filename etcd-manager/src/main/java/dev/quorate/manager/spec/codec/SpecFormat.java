@@ -143,16 +143,14 @@ final class SpecFormat {
         }
         var common = policies.get(in);
         var store = common.backup().store().orElse(new StoreAddress.Directory(defaultStore));
-        var directory = store instanceof StoreAddress.Directory(var path) ? path : null;
+        var directory =
+                store instanceof StoreAddress.Directory(var path)
+                        ? Optional.of(path)
+                        : Optional.<Path>empty();
         var complete =
                 section.get().has("external")
                         ? external(section.get(), cluster, common)
-                        : managed(
-                                section.get(),
-                                cluster,
-                                common,
-                                Optional.ofNullable(directory),
-                                local);
+                        : managed(section.get(), cluster, common, directory, local);
         return problems.isEmpty() ? Optional.of(complete.get()) : Optional.empty();
     }
 

@@ -71,8 +71,11 @@ public final class SshFormat {
                         FILE,
                         Path::of,
                         "use an absolute path without spaces or special characters");
-        var port = keys.keyIf("port", PORT.example("22"), SshTarget::port).optional("SSH port.");
-        var user = keys.keyIf("user", login, SshTarget::user).optional("root, or a sudo user.");
+        var port =
+                keys.keyIf("port", PORT.example("22"), SshTarget::port).optional("The SSH port.");
+        var user =
+                keys.keyIf("user", login, SshTarget::user)
+                        .optional("root, or a user with passwordless sudo.");
         var key =
                 keys.keyIf("identityFile", file, SshTarget::identityFile)
                         .optional("A private key without a passphrase.");

@@ -1,4 +1,4 @@
-/// Reads and writes cluster specs as YAML.
+/// Declares the keys of a cluster spec, and reads and writes it as YAML.
 @NullMarked
 package dev.quorate.manager.spec.codec;
 

@@ -92,6 +92,17 @@ class SchemaTest {
         assertThat(SpecSchema.accepts(SpecText.good().text())).isTrue();
     }
 
+    @Test
+    void everyKeyHasADescriptionAndACompleteRemedy() {
+        assertThat(SpecWriter.DOCUMENT.mapping.all().skip(1))
+                .allSatisfy(key -> {
+                    assertThat(key.description).as(key.path).endsWith(".");
+                    if (key instanceof Key<?> value) {
+                        assertThat(value.remedy()).as(key.path).doesNotContain("{example}");
+                    }
+                });
+    }
+
     /// After an intended change, rewrite the file with `-Dformat=apply`.
     @Test
     void publishedSchemaMatchesTheDeclarations() throws IOException {
