@@ -216,8 +216,8 @@ final class CrashSweep {
     }
 
     private boolean backsUp(String at, int point) {
-        var looks = new int[1];
-        var died = crashes(() -> ++looks[0] > point, "backup", "now", "-c", "standing");
+        var readings = new int[1];
+        var died = crashes(() -> ++readings[0] > point, "backup", "now", "-c", "standing");
         succeed("backup", "now", "-c", "standing");
         assertThat(cli.run("backup", "verify", "--all", "-c", "standing").exitCode())
                 .as(at)

@@ -44,9 +44,9 @@ class ModelAgainstEtcdIT {
     }
 
     private void agrees(List<Recording> recorded) throws Exception {
-        try (var playing = new SequenceRunner(directory)) {
-            var results = playing.play(recorded);
-            System.out.println(playing.summary());
+        try (var runner = new SequenceRunner(directory)) {
+            var results = runner.play(recorded);
+            System.out.println(runner.summary());
             var differences =
                     results.stream().flatMap(result -> result.difference().stream()).toList();
             assertThat(differences).as(String.join("\n", differences)).isEmpty();
@@ -61,7 +61,7 @@ class ModelAgainstEtcdIT {
     @Test
     @EnabledIfSystemProperty(named = "model.record", matches = "true")
     void recordsEtcdResponses() throws Exception {
-        try (var playing = new SequenceRunner(directory)) {
+        try (var runner = new SequenceRunner(directory)) {
             for (var version : EtcdTestBinaries.SUPPORTED) {
                 var drawn = new ArrayList<Recording>();
                 var count = Integer.getInteger("model.sequences", SEQUENCES);
@@ -70,7 +70,7 @@ class ModelAgainstEtcdIT {
                 }
                 var known = known(version);
                 var results =
-                        playing.play(drawn.stream().filter(each -> !known.contains(each)).toList());
+                        runner.play(drawn.stream().filter(each -> !known.contains(each)).toList());
                 var answered = new ArrayList<>(drawn);
                 answered.retainAll(known);
                 results.forEach(result -> answered.add(result.etcd()));
@@ -78,7 +78,7 @@ class ModelAgainstEtcdIT {
                 save(version, answered);
                 results.forEach(result -> result.difference().ifPresent(System.out::println));
             }
-            System.out.println(playing.summary());
+            System.out.println(runner.summary());
         }
     }
 

@@ -18,9 +18,9 @@ import java.util.List;
 /// faster afterward.
 ///
 /// The JVM maps the whole cache at every start. Help and version therefore use a smaller cache,
-/// which is recorded with the argument `words`.
+/// which is recorded with the argument `help`.
 final class StartupTraining {
-    private static final String HELP_ONLY = "words";
+    private static final String HELP_ONLY = "help";
     private static final String CLUSTER = TrainingCluster.NAME;
     private static final String[][] WITHOUT_CLUSTER = {
         {"--version"}, {"version"}, {"--help"}, {"--no-such"}

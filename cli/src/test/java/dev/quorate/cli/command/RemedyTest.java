@@ -191,13 +191,13 @@ class RemedyTest {
     }
 
     /// Runs, as a dry run, the command that the output suggests for resuming.
-    private Shell.Result goOn(Shell.Result told) {
+    private Shell.Result goOn(Shell.Result result) {
         var named =
                 Pattern.compile(
                                 "quorate (.+)  # resume it\\s+quorate cluster destroy dev  # or"
                                         + " abandon it")
-                        .matcher(told.err());
-        assertThat(named.find()).as(told.err()).isTrue();
+                        .matcher(result.err());
+        assertThat(named.find()).as(result.err()).isTrue();
         return shell.run((named.group(1) + " --dry-run").split(" "));
     }
 

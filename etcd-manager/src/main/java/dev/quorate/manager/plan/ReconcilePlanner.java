@@ -81,7 +81,7 @@ record ReconcilePlanner(PlanContext context) {
 
     /// Returns whether the operation removes this host's member, which then must not be started.
     private boolean leaving(HostView host) {
-        var victim =
+        var target =
                 switch (context.operation().intent()) {
                     case Replace replace -> Optional.of(replace.target());
                     case Remove remove -> Optional.of(remove.target());
@@ -100,7 +100,7 @@ record ReconcilePlanner(PlanContext context) {
                             Intent.Destroy _ ->
                             Optional.<MemberId>empty();
                 };
-        return victim.isPresent() && host.identity().flatMap(DataOwner::id).equals(victim);
+        return target.isPresent() && host.identity().flatMap(DataOwner::id).equals(target);
     }
 
     Optional<Decision> recordIds() {

@@ -201,16 +201,20 @@ class ClusterContextTest {
         var missing = ErrorCode.ETCD_NOT_FOUND.error("etcd is gone", "quorate etcd list");
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
                 var lock = cluster.lock(Role.OPERATION, "create", "ann")) {
+            var create =
+                    request(
+                            new Intent.Create(
+                                    cluster.record().incarnation(), Placement.initial(spec)));
+            ClusterReconciler.Binaries none =
+                    _ -> {
+                        throw missing;
+                    };
             assertThatThrownBy(() ->
                             cluster.context()
                                     .run(
-                                            request(
-                                                    new Intent.Create(
-                                                            "c-1", Placement.initial(spec))),
+                                            create,
                                             lock,
-                                            _ -> {
-                                                throw missing;
-                                            },
+                                            none,
                                             Optional.empty(),
                                             OperationListener.none()))
                     .isInstanceOfSatisfying(
@@ -253,8 +257,8 @@ class ClusterContextTest {
 
     private static ClusterRegistry clusters(Path directory) throws IOException {
         var begun = Instant.now();
-        var looks = new AtomicLong();
-        InstantSource clock = () -> begun.plusMillis(looks.incrementAndGet());
+        var readings = new AtomicLong();
+        InstantSource clock = () -> begun.plusMillis(readings.incrementAndGet());
         return new ClusterRegistry(
                 StateDirectory.open(directory.resolve("home")), clock, new Random(1));
     }

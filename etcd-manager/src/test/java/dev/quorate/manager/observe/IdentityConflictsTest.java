@@ -92,8 +92,8 @@ class IdentityConflictsTest {
         assertThat(at.identity().map(DataOwner::stage)).contains(Stage.MISPLACED);
     }
 
-    private static List<HostView> resolved(Optional<Membership> list, Inspection... looks) {
-        return new IdentityConflicts(Arrays.asList(looks), list).resolved();
+    private static List<HostView> resolved(Optional<Membership> list, Inspection... inspections) {
+        return new IdentityConflicts(Arrays.asList(inspections), list).resolved();
     }
 
     private static Optional<Membership> all() {

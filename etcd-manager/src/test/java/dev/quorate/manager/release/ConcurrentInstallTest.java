@@ -104,7 +104,7 @@ class ConcurrentInstallTest {
     @Test
     void serializesThreadsOfOneProcess() throws Exception {
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            var told = new CountDownLatch(1);
+            var notified = new CountDownLatch(1);
             var first =
                     threads.submit(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
             await(downloading);
@@ -115,10 +115,10 @@ class ConcurrentInstallTest {
                                             WANTED,
                                             text -> {
                                                 if (text.startsWith("Waiting")) {
-                                                    told.countDown();
+                                                    notified.countDown();
                                                 }
                                             }));
-            await(told);
+            await(notified);
             mayFinish.countDown();
 
             assertThat(second.get(LIMIT_SECONDS, TimeUnit.SECONDS))

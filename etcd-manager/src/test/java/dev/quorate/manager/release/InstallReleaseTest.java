@@ -145,7 +145,7 @@ public class InstallReleaseTest {
                                         bench.directory(
                                                 "no-mirror/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz")),
                         "  Go modules: go not found in PATH",
-                        "  Debian packages: apt-cache not found in PATH");
+                        "  Debian packages: tried only by `quorate etcd install 3.6.16`");
         assertThat(refusal.remedy())
                 .contains("etcd-v3.6.16-linux-amd64.tar.gz")
                 .contains("quorate etcd install 3.6.16 --from FILE");

@@ -17,7 +17,7 @@ import java.util.Set;
 record ModelLocks(World world, SimulatedProcess program, ModelStateDirectory state)
         implements LockManager {
     private static final Duration LISTENING = Duration.ofMillis(1_200);
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration YIELD_MAX = Duration.ofSeconds(40);
 
     /// The lock for one role.
@@ -124,7 +124,7 @@ record ModelLocks(World world, SimulatedProcess program, ModelStateDirectory sta
                     slot.claimant = new Owner(program, self(what, person, false, 0), false);
                 }
             }
-            program.sleep(LOOK_AGAIN.toNanos());
+            program.sleep(POLL_INTERVAL.toNanos());
         }
     }
 

@@ -130,10 +130,10 @@ public record Recording(
     }
 
     private static Step step(String line) {
-        var told = line.split(" -> ", 2);
-        var words = told[1].split("; ", 2);
-        return told[1].startsWith("members ")
-                ? new Step(ClusterAction.parse(told[0]), "", told[1])
-                : new Step(ClusterAction.parse(told[0]), words[0], words[1]);
+        var sides = line.split(" -> ", 2);
+        var words = sides[1].split("; ", 2);
+        return sides[1].startsWith("members ")
+                ? new Step(ClusterAction.parse(sides[0]), "", sides[1])
+                : new Step(ClusterAction.parse(sides[0]), words[0], words[1]);
     }
 }

@@ -11,12 +11,12 @@ class Replay {
         var flaws = bug.isEmpty() ? BugHooks.NONE : PlantedBug.valueOf(bug).hooks();
         var benign = Boolean.getBoolean("simulation.benign");
         System.out.println(
-                told(
+                transcript(
                         benign ? ScenarioGenerator.benign(seed) : ScenarioGenerator.storm(seed),
                         flaws));
     }
 
-    private static String told(Scenario scenario, BugHooks flaws) {
+    private static String transcript(Scenario scenario, BugHooks flaws) {
         try (var run = new Simulation(scenario, flaws, true)) {
             var outcome = run.run();
             return String.join("\n", run.world().trace()) + "\n" + outcome;

@@ -157,11 +157,11 @@ final class SimulatedProcess implements FanOut {
     }
 
     void sleep(long nanos) {
-        var playing = actor;
-        if (playing == null) {
+        var current = actor;
+        if (current == null) {
             throw new IllegalStateException(name + " has not been started");
         }
-        world.timeline().sleep(playing, nanos);
+        world.timeline().sleep(current, nanos);
         if (dead) {
             throw new Killed();
         }

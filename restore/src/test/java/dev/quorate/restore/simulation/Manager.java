@@ -121,8 +121,8 @@ final class Manager {
             } else if (archiver != null) {
                 try {
                     archiver.publish();
-                } catch (InterruptedException told) {
-                    throw new IllegalStateException("unexpected interrupt", told);
+                } catch (InterruptedException interrupted) {
+                    throw new IllegalStateException("unexpected interrupt", interrupted);
                 }
             }
         }

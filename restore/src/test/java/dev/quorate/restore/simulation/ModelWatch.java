@@ -38,12 +38,12 @@ final class ModelWatch implements WatchStream {
             return Optional.empty();
         }
         var last = left.getFirst().revision() + REVISIONS - 1;
-        var told = new ArrayList<Change>();
+        var changes = new ArrayList<Change>();
         while (!left.isEmpty() && left.getFirst().revision() <= last) {
             var change = left.removeFirst();
-            told.add(new Change(change.deletion(), change.revision(), 0, change.keyValue()));
+            changes.add(new Change(change.deletion(), change.revision(), 0, change.keyValue()));
         }
-        return Optional.of(new Message.Changed(told, false));
+        return Optional.of(new Message.Changed(changes, false));
     }
 
     @Override

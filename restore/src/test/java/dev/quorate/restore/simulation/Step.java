@@ -53,15 +53,15 @@ record Step(Action action, int size, int hours, Optional<Fault> fault) {
             STALE_LISTING("gets stale listings from effect %d on"),
             LISTING_FAILS("has its first listings fail");
 
-            private final String told;
+            private final String description;
 
             Kind(String describe) {
-                this.told = describe;
+                this.description = describe;
             }
         }
 
         String describe() {
-            return kind.told.formatted(effect);
+            return kind.description.formatted(effect);
         }
     }
 

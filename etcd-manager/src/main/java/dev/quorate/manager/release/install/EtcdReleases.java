@@ -99,10 +99,7 @@ public final class EtcdReleases {
             return found.get();
         }
         refuseKnownBad(version);
-        if (!crossPlatform()) {
-            reasons.add("Debian packages: tried only by `%s`".formatted(installCommand(version)));
-        }
-        return fetch(version, sources, progress, reasons);
+        return fetch(version, false, progress, reasons);
     }
 
     /// Installs a version in the cache, replacing cached binaries that were modified. Installs
@@ -119,12 +116,7 @@ public final class EtcdReleases {
             configured.get().verify();
             return configured.get();
         }
-        // Only this explicit request may run apt.
-        var all = new ArrayList<>(sources);
-        if (!crossPlatform()) {
-            all.add(new DebianPackages(machine));
-        }
-        return fetch(version, all, progress, reasons);
+        return fetch(version, true, progress, reasons);
     }
 
     /// Installs a version from a local release archive or directory. Importing a directory also
@@ -264,14 +256,19 @@ public final class EtcdReleases {
         return Optional.empty();
     }
 
+    /// @param explicit whether the user has asked for the installation. Only then may apt run.
     private EtcdBinaries fetch(
-            EtcdVersion version,
-            List<BinarySource> from,
-            ReleaseProgress progress,
-            List<String> reasons)
+            EtcdVersion version, boolean explicit, ReleaseProgress progress, List<String> reasons)
             throws IOException, InterruptedException {
-        return cache.install(version, from, progress, reasons)
-                .orElseThrow(() -> notFound(version, reasons));
+        var from = new ArrayList<>(sources);
+        if (explicit && !crossPlatform()) {
+            from.add(new DebianPackages(machine));
+        }
+        var installed = cache.install(version, from, progress, reasons);
+        if (!explicit && !crossPlatform()) {
+            reasons.add("Debian packages: tried only by `%s`".formatted(installCommand(version)));
+        }
+        return installed.orElseThrow(() -> notFound(version, reasons));
     }
 
     private static void refuseKnownBad(EtcdVersion version) {
