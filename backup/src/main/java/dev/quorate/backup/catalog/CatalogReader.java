@@ -203,7 +203,7 @@ public final class CatalogReader {
                         "the manifest is not signed by a trusted key, and is unusually large (%s)"
                                 .formatted(Text.size(bytes.length)));
             }
-            var manifest = ManifestFormat.read(json.fields());
+            var manifest = json.as(Manifest.class);
             if (!manifest.cluster().equals(layout.cluster())
                     || !manifest.lineage().equals(place.lineage())
                     || !manifest.id().equals(place.id())) {
@@ -295,7 +295,7 @@ public final class CatalogReader {
                     && json.signatureStatus().isSignedBy(signer))) {
                 return Optional.empty();
             }
-            var verification = VerificationRecord.read(json.fields());
+            var verification = json.as(VerificationRecord.class);
             return verification.id().equals(manifest.id())
                             && verification.lineage().equals(manifest.lineage())
                             && verification.stored().equals(manifest.stored())

@@ -1,17 +1,13 @@
 package dev.quorate.backup.catalog;
 
-import dev.quorate.backup.format.DocumentException;
-import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignatureStatus;
-import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /// The content of `cluster.json`: the owner of the repository and the settings needed to re-create
 /// the cluster. It contains certificates and public keys, never private keys.
@@ -20,6 +16,7 @@ import java.util.TreeMap;
 /// @param lineage the lineage that new backups are added to
 /// @param spec the spec as YAML, without hooks
 /// @param caCertificates the `peer` and `client` CA certificates as PEM
+@Versioned(format = 1)
 public record ClusterManifest(
         String cluster,
         String uid,
@@ -28,7 +25,6 @@ public record ClusterManifest(
         List<Member> members,
         Map<String, String> caCertificates,
         Instant updatedAt) {
-    static final int FORMAT = 1;
 
     public ClusterManifest {
         members = List.copyOf(members);
@@ -49,64 +45,8 @@ public record ClusterManifest(
 
     /// Returns whether the manifests are equal apart from `updatedAt`.
     public boolean sameContentAs(ClusterManifest other) {
-        return fields(Instant.EPOCH).equals(other.fields(Instant.EPOCH));
-    }
-
-    public Map<String, Object> fields() {
-        return fields(updatedAt);
-    }
-
-    private Map<String, Object> fields(Instant at) {
-        var fields = new TreeMap<String, Object>();
-        fields.put("format", FORMAT);
-        fields.put("cluster", cluster);
-        fields.put("uid", uid);
-        fields.put("lineage", lineage.text());
-        fields.put("spec", spec);
-        fields.put(
-                "members",
-                members.stream()
-                        .map(member ->
-                                Map.of(
-                                        "name", member.name(),
-                                        "id", member.id().toString(),
-                                        "peerUrls", member.peerUrls()))
-                        .toList());
-        fields.put("caCertificates", caCertificates);
-        fields.put("updatedAt", at.toString());
-        return fields;
-    }
-
-    public static Found read(byte[] bytes) throws DocumentException {
-        var json = SignedJson.read(bytes);
-        var fields = json.fields();
-        ManifestFormat.checkFormat(fields, FORMAT);
-        var caCertificates = new TreeMap<String, String>();
-        var written = fields.object("caCertificates");
-        for (var name : written.values().keySet()) {
-            caCertificates.put(name, written.string(name));
-        }
-        return new Found(
+        return other.equals(
                 new ClusterManifest(
-                        fields.string("cluster"),
-                        fields.string("uid"),
-                        fields.parsed("lineage", LineageId::new),
-                        fields.string("spec"),
-                        members(fields),
-                        caCertificates,
-                        fields.time("updatedAt")),
-                json.signatureStatus());
-    }
-
-    private static List<Member> members(JsonFields fields) throws DocumentException {
-        var members = new ArrayList<Member>();
-        for (var member : fields.objects("members")) {
-            members.add(
-                    new Member(
-                            member.string("name"),
-                            member.parsed("id", MemberId::parse),
-                            member.strings("peerUrls")));
-        }
-        return members;
+                        cluster, uid, lineage, spec, members, caCertificates, other.updatedAt));
     }
 }

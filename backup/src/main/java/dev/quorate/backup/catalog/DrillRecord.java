@@ -1,16 +1,17 @@
 package dev.quorate.backup.catalog;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.format.DocumentException;
-import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.Versioned;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /// The result and timing of a restore drill, stored as
 /// `verifications/<lineage>/drills/<time>.json`.
@@ -24,10 +25,11 @@ import java.util.TreeMap;
 /// @param hashKv the HashKV that all members reported; 0 if the drill failed earlier or backups are
 ///   encrypted
 /// @param problem why the drill failed; empty if it passed
-/// @param phases the duration of each restore phase
-/// @param compareTime the duration of the key comparison, which a real restore skips
 /// @param storedBytes the number of bytes downloaded
 /// @param at when the drill started
+@Versioned(
+        format = 1,
+        positive = {"revision", "members"})
 public record DrillRecord(
         String cluster,
         LineageId lineage,
@@ -39,12 +41,13 @@ public record DrillRecord(
         long keys,
         long hashKv,
         Optional<String> problem,
-        Phases phases,
-        Duration compareTime,
+        @JsonProperty("milliseconds") Timing timing,
         long storedBytes,
         String toolVersion,
         Instant at) {
-    static final int FORMAT = 1;
+
+    /// @param compare the duration of the key comparison, which a real restore skips
+    public record Timing(@JsonUnwrapped Phases phases, Duration compare) {}
 
     /// The duration of each restore phase; zero for phases that were not reached.
     public record Phases(
@@ -79,56 +82,7 @@ public record DrillRecord(
         return problem.isEmpty();
     }
 
-    Map<String, Object> fields() {
-        var fields = new TreeMap<String, Object>();
-        fields.put("format", FORMAT);
-        fields.put("cluster", cluster);
-        fields.put("lineage", lineage.text());
-        fields.put("base", base.toString());
-        fields.put("revision", revision);
-        fields.put("target", target);
-        fields.put("etcdVersion", etcdVersion);
-        fields.put("members", (long) members);
-        fields.put("keys", keys);
-        fields.put("hashKv", hashKv);
-        problem.ifPresent(text -> fields.put("problem", text));
-        var milliseconds = new TreeMap<String, Object>(phases.millis());
-        milliseconds.put("compare", compareTime.toMillis());
-        fields.put("milliseconds", milliseconds);
-        fields.put("storedBytes", storedBytes);
-        fields.put("toolVersion", toolVersion);
-        fields.put("at", at.toString());
-        return fields;
-    }
-
-    public static DrillRecord read(JsonFields fields) throws DocumentException {
-        ManifestFormat.checkFormat(fields, FORMAT);
-        var phases = fields.object("milliseconds");
-        return new DrillRecord(
-                fields.string("cluster"),
-                fields.parsed("lineage", LineageId::new),
-                BackupId.parse(fields.string("base"))
-                        .orElseThrow(() -> new DocumentException("base is not a valid backup ID")),
-                fields.number("revision", 1),
-                fields.string("target"),
-                fields.string("etcdVersion"),
-                (int) Math.min(fields.number("members", 1), Integer.MAX_VALUE),
-                fields.number("keys", 0),
-                fields.number("hashKv", 0),
-                fields.optionalString("problem"),
-                new Phases(
-                        duration(phases, "fetch"),
-                        duration(phases, "rebuild"),
-                        duration(phases, "install"),
-                        duration(phases, "start"),
-                        duration(phases, "verify")),
-                duration(phases, "compare"),
-                fields.number("storedBytes", 0),
-                fields.string("toolVersion"),
-                fields.time("at"));
-    }
-
-    private static Duration duration(JsonFields phases, String phase) throws DocumentException {
-        return Duration.ofMillis(phases.number(phase, 0));
+    public Phases phases() {
+        return timing.phases();
     }
 }

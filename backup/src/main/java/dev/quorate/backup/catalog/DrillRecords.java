@@ -40,7 +40,7 @@ public final class DrillRecords {
     public void record(DrillRecord drill, SigningKey key) throws IOException, InterruptedException {
         store.put(
                 layout.drill(drill),
-                ObjectSource.of(SignedJson.write(drill.fields(), key)),
+                ObjectSource.of(SignedJson.write(drill, key)),
                 PutCondition.IF_ABSENT);
     }
 
@@ -65,7 +65,7 @@ public final class DrillRecords {
                 break;
             }
             try {
-                var drill = DrillRecord.read(SignedJson.readTrusted(store, key, trusted));
+                var drill = SignedJson.readTrusted(store, key, trusted).as(DrillRecord.class);
                 if (layout.drill(drill).equals(key)) {
                     drills.add(drill);
                 }

@@ -1,18 +1,16 @@
 package dev.quorate.backup.catalog;
 
-import dev.quorate.backup.format.DocumentException;
-import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.Versioned;
 
 import java.time.Instant;
-import java.util.Map;
-import java.util.TreeMap;
 
 /// Records a range of revisions that is missing from the archive, and why. It is stored as
 /// `gaps/<lineage>/<first>-<last>.json`. Restoring a later revision needs a newer snapshot.
 ///
 /// @param first the first missing revision
 /// @param last the last missing revision
+@Versioned(format = 1)
 public record Gap(LineageId lineage, long first, long last, String reason, Instant recordedAt) {
     /// The reason for revisions that retention deleted. The text is part of the repository format.
     public static final String RETENTION = "removed by the retention policy";
@@ -21,8 +19,6 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
     /// revisions that were pruned before they were copied. The text is part of the repository
     /// format.
     public static final String PREVIOUS_STORE = "archived only to another backup store";
-
-    static final int FORMAT = 1;
 
     public Gap {
         if (first < 1 || last < first) {
@@ -44,30 +40,5 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
     /// has the same object name, so it may be this very record.
     public boolean within(Gap other) {
         return intended() && other.intended() && other.covers(this) && !covers(other);
-    }
-
-    public Map<String, Object> fields() {
-        var fields = new TreeMap<String, Object>();
-        fields.put("format", FORMAT);
-        fields.put("lineage", lineage.text());
-        fields.put("first", first);
-        fields.put("last", last);
-        fields.put("reason", reason);
-        fields.put("recordedAt", recordedAt.toString());
-        return fields;
-    }
-
-    public static Gap read(JsonFields fields) throws DocumentException {
-        ManifestFormat.checkFormat(fields, FORMAT);
-        try {
-            return new Gap(
-                    fields.parsed("lineage", LineageId::new),
-                    fields.number("first", 1),
-                    fields.number("last", 1),
-                    fields.string("reason"),
-                    fields.time("recordedAt"));
-        } catch (IllegalArgumentException wrong) {
-            throw new DocumentException("inconsistent fields: " + wrong.getMessage(), wrong);
-        }
     }
 }

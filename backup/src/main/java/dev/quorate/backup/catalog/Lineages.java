@@ -41,7 +41,7 @@ public final class Lineages {
             for (var key : (Iterable<ObjectKey>) objects.map(StoredObject::key)::iterator) {
                 try {
                     var manifest =
-                            LineageManifest.read(SignedJson.readTrusted(store, key, trusted));
+                            SignedJson.readTrusted(store, key, trusted).as(LineageManifest.class);
                     if (layout.lineage(manifest.lineage()).equals(key)) {
                         manifests.add(manifest);
                     } else {

@@ -1,12 +1,17 @@
 package dev.quorate.backup.catalog;
 
+import com.fasterxml.jackson.annotation.JsonGetter;
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Describes one backup. The manifest is uploaded last, and a backup without one does not exist.
@@ -29,6 +34,9 @@ import java.util.Optional;
 /// @param verifiedAt when the `checksum` and `structure` checks passed, before publication
 /// @param suspicions signs of data loss in the cluster; a suspect backup never displaces another in
 ///   retention
+@Versioned(
+        format = 1,
+        positive = {"revision", "raw.bytes", "stored.bytes"})
 public record Manifest(
         String cluster,
         String clusterUid,
@@ -49,8 +57,6 @@ public record Manifest(
         Instant takenAt,
         Instant verifiedAt,
         List<String> suspicions) {
-    /// The format version that is written, and the newest that can be read.
-    public static final int FORMAT = 1;
 
     public Manifest {
         suspicions = List.copyOf(suspicions);
@@ -76,11 +82,28 @@ public record Manifest(
         }
     }
 
+    @JsonProperty
     public BackupId id() {
         return new BackupId(takenAt, revision);
     }
 
     public boolean suspect() {
         return !suspicions.isEmpty();
+    }
+
+    @JsonProperty
+    String kind() {
+        return "snapshot";
+    }
+
+    @JsonProperty
+    String compression() {
+        return "zstd";
+    }
+
+    @JsonGetter("encryption")
+    Optional<Map<String, Object>> storedEncryption() {
+        return encryption.map(age ->
+                Map.of("format", "age", "recipients", age.recipients, "keyCheck", age.keyCheck));
     }
 }

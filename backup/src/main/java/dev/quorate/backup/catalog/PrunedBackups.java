@@ -15,7 +15,6 @@ import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,6 +27,10 @@ import java.util.stream.Stream;
 /// @param kept the backups within both limits that retention has not deleted
 public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) {
     private static final PrunedBackups NONE = new PrunedBackups(Instant.EPOCH, 0, Set.of());
+
+    /// @param kept backup IDs, separated by spaces
+    private record Stored(
+            int format, LineageId lineage, Instant takenAt, long revision, String kept) {}
 
     public boolean contains(BackupId id) {
         return covers(id) && !kept.contains(id);
@@ -42,12 +45,13 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
             BackupStore store, RepositoryLayout layout, LineageId lineage, VerifyingKey trusted)
             throws IOException {
         try {
-            var fields = SignedJson.readTrusted(store, layout.pruned(lineage), trusted);
-            return fields.string("lineage").equals(lineage.text())
+            var stored =
+                    SignedJson.readTrusted(store, layout.pruned(lineage), trusted).as(Stored.class);
+            return stored.lineage.equals(lineage)
                     ? new PrunedBackups(
-                            fields.time("takenAt"),
-                            fields.number("revision", 0),
-                            Stream.of(fields.string("kept").split(" ", -1))
+                            stored.takenAt,
+                            stored.revision,
+                            Stream.of(stored.kept.split(" ", -1))
                                     .flatMap(id -> BackupId.parse(id).stream())
                                     .collect(Collectors.toSet()))
                     : NONE;
@@ -91,18 +95,7 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
                             .distinct()
                             .sorted()
                             .collect(Collectors.joining(" "));
-            var fields =
-                    Map.of(
-                            "format",
-                            1,
-                            "lineage",
-                            lineage.text(),
-                            "takenAt",
-                            pruned.takenAt.toString(),
-                            "revision",
-                            pruned.revision,
-                            "kept",
-                            kept);
+            var fields = new Stored(1, lineage, pruned.takenAt, pruned.revision, kept);
             store.put(
                     layout.pruned(lineage),
                     ObjectSource.of(SignedJson.write(fields, key)),

@@ -21,6 +21,9 @@ import java.util.Optional;
 public record RetentionHold(boolean effective, Optional<String> problem) {
     static final RetentionHold NONE = new RetentionHold(false, Optional.empty());
 
+    /// The content of `hold.json`.
+    public record Stored(int format, String id, String reason) {}
+
     /// Ignores a hold only if another key validly signed it. A hold with any other defect may be a
     /// corrupt copy of a real one, so it still protects the backup.
     ///
@@ -36,7 +39,7 @@ public record RetentionHold(boolean effective, Optional<String> problem) {
                                 false, untrusted.map(why -> why + "; the hold is ignored"))
                         : invalidButEffective(untrusted.get());
             }
-            var held = json.fields().string("id");
+            var held = json.as(Stored.class).id();
             return held.equals(id.toString())
                     ? new RetentionHold(true, Optional.empty())
                     : invalidButEffective(

@@ -3,7 +3,6 @@ package dev.quorate.backup.catalog;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
-import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
@@ -46,7 +45,7 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
         try {
             var json = SignedJson.read(SmallObject.read(store, key));
             var signatureProblem = json.signatureStatus().problem("the record", trusted);
-            return signatureProblem.isPresent() || matchesName(key, json.fields())
+            return signatureProblem.isPresent() || matchesName(key, json)
                     ? signatureProblem
                     : Optional.of("validly signed, but stored under the wrong name");
         } catch (NoSuchFileException | UnreadableException removedOrInColdStorage) {
@@ -56,11 +55,11 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
         }
     }
 
-    private boolean matchesName(ObjectKey key, JsonFields fields) {
+    private boolean matchesName(ObjectKey key, SignedJson json) {
         try {
             return layout.drillTime(key).isPresent()
-                    ? layout.drill(DrillRecord.read(fields)).equals(key)
-                    : layout.verification(VerificationRecord.read(fields)).equals(key);
+                    ? layout.drill(json.as(DrillRecord.class)).equals(key)
+                    : layout.verification(json.as(VerificationRecord.class)).equals(key);
         } catch (DocumentException newerFormat) {
             return true;
         }

@@ -1,16 +1,13 @@
 package dev.quorate.backup.catalog;
 
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.format.DocumentException;
-import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.io.ContentDigest;
 
 import java.time.Instant;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /// The result of one verification of a backup. It is stored separately, because backups are
 /// immutable.
@@ -19,6 +16,7 @@ import java.util.TreeMap;
 /// @param level the level reached
 /// @param problem the problem found, if any
 /// @param evidence empty for `checksum` and `structure`, and if the object itself is corrupt
+@Versioned(format = 1, positive = "evidence.revision")
 public record VerificationRecord(
         BackupId id,
         LineageId lineage,
@@ -28,7 +26,14 @@ public record VerificationRecord(
         Optional<VerificationEvidence> evidence,
         String toolVersion,
         Instant at) {
-    static final int FORMAT = 1;
+
+    public VerificationRecord {
+        if (evidence.isPresent()
+                && (evidence.get() instanceof VerificationEvidence.Restored)
+                        != (level == VerificationLevel.RESTORED)) {
+            throw new IllegalArgumentException("the evidence does not fit level " + level.text());
+        }
+    }
 
     /// Creates a record without evidence.
     public VerificationRecord(
@@ -45,36 +50,5 @@ public record VerificationRecord(
     /// Returns whether this record reports a HashKV mismatch with cluster members.
     public boolean reportsMismatch() {
         return level == VerificationLevel.CORRUPT && evidence.isPresent();
-    }
-
-    public Map<String, Object> fields() {
-        var fields = new TreeMap<String, Object>();
-        fields.put("format", FORMAT);
-        fields.put("id", id.toString());
-        fields.put("lineage", lineage.text());
-        fields.put("stored", Map.of("sha256", stored.sha256(), "bytes", stored.bytes()));
-        fields.put("level", level.text());
-        problem.ifPresent(text -> fields.put("problem", text));
-        evidence.ifPresent(facts -> fields.put("evidence", VerificationEvidence.fields(facts)));
-        fields.put("toolVersion", toolVersion);
-        fields.put("at", at.toString());
-        return fields;
-    }
-
-    public static VerificationRecord read(JsonFields fields) throws DocumentException {
-        ManifestFormat.checkFormat(fields, FORMAT);
-        var stored = fields.object("stored");
-        long bytes = stored.number("bytes", 0);
-        var level = fields.parsed("level", VerificationLevel::parse);
-        return new VerificationRecord(
-                BackupId.parse(fields.string("id"))
-                        .orElseThrow(() -> new DocumentException("id is not a valid backup ID")),
-                fields.parsed("lineage", LineageId::new),
-                stored.parsed("sha256", sha256 -> new ContentDigest(sha256, bytes)),
-                level,
-                fields.optionalString("problem"),
-                VerificationEvidence.read(level, fields.optionalObject("evidence")),
-                fields.string("toolVersion"),
-                fields.time("at"));
     }
 }

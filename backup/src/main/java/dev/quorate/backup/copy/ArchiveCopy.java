@@ -57,10 +57,10 @@ final class ArchiveCopy {
 
     void run() throws IOException, InterruptedException {
         for (var key : pass.keys(layout.gaps())) {
-            var fields = pass.inTarget(new ObjectKey(key)).map(CopyPass.Document::fields);
-            if (fields.isPresent()
-                    && fields.get().optionalString("reason").equals(Optional.of(Gap.RETENTION))) {
-                var gap = Gap.read(fields.get());
+            var stored = pass.inTarget(new ObjectKey(key));
+            if (stored.isPresent()
+                    && Gap.RETENTION.equals(stored.get().json().fields().get("reason"))) {
+                var gap = stored.get().as(Gap.class);
                 targetPruned.merge(gap.lineage(), gap.last(), Math::max);
             }
         }
@@ -103,7 +103,7 @@ final class ArchiveCopy {
 
     private void gap(ObjectKey key) throws IOException, InterruptedException {
         var document = pass.read(key);
-        var gap = Gap.read(document.fields());
+        var gap = document.as(Gap.class);
         CopyPass.requireName(layout.gap(gap).equals(key));
         if (gap.reason().equals(Gap.RETENTION)) {
             sourcePruned.merge(gap.lineage(), gap.last(), Math::max);
@@ -221,9 +221,8 @@ final class ArchiveCopy {
                         Gap.PREVIOUS_STORE,
                         context.clock().instant());
         if (!pass.has(layout.gap(gap))) {
-            var bytes = SignedJson.write(gap.fields(), context.signer().get());
-            pass.write(
-                    layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes).fields(), bytes));
+            var bytes = SignedJson.write(gap, context.signer().get());
+            pass.write(layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes), bytes));
         }
     }
 

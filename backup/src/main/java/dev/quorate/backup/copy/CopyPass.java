@@ -7,7 +7,6 @@ import dev.quorate.Text;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.DigestingInput;
 import dev.quorate.backup.format.DocumentException;
-import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.TransferListener;
@@ -65,7 +64,11 @@ final class CopyPass {
     /// A document with a trusted signature.
     ///
     /// @param bytes its canonical form, which has no room for padding
-    record Document(JsonFields fields, byte[] bytes) {}
+    record Document(SignedJson json, byte[] bytes) {
+        <T extends Record> T as(Class<T> type) throws DocumentException {
+            return json.as(type);
+        }
+    }
 
     CopyPass(RepositoryCopy copy, RepositoryCopy.Context context) {
         this.source = copy.source();
@@ -167,7 +170,7 @@ final class CopyPass {
         if (problem.isPresent()) {
             throw new DocumentException(problem.get());
         }
-        return new Document(json.fields(), SignedJson.canonical(content));
+        return new Document(json, SignedJson.canonical(content));
     }
 
     /// Reads a document of the target. Returns empty if it is missing, invalid or untrusted.

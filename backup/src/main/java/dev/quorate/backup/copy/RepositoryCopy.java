@@ -6,20 +6,22 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.LineageManifest;
-import dev.quorate.backup.catalog.ManifestFormat;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.PrunedBackups;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RepositoryLayout.BackupObject;
+import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.copy.CopyPass.Document;
 import dev.quorate.backup.format.DocumentException;
-import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Escrow.Position;
 import dev.quorate.backup.repository.SnapshotUploader;
+import dev.quorate.backup.repository.Successions;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
@@ -31,6 +33,7 @@ import dev.quorate.io.ContentDigest;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +46,12 @@ import java.util.Optional;
 /// and its name. Nothing is decrypted, and no deletion is copied.
 public record RepositoryCopy(
         BackupStore source, BackupStore target, String cluster, VerifyingKey trusted) {
+    /// A sequence number is used again if `escrow.json` is deleted from the source.
+    private static final Comparator<Position> ESCROW_ORDER =
+            Comparator.comparing(Position::createdAt)
+                    .thenComparingLong(Position::sequence)
+                    .thenComparing(Position::writtenAt);
+
     /// @param signer signs the target's own gap records; empty on a machine without the state
     /// @param secondary whether to skip the backups that the target has pruned. Its record also
     ///   covers older backups that it never had, so any other target must receive them.
@@ -135,7 +144,9 @@ public record RepositoryCopy(
         if (!pass.has(object.key())) {
             var document = pass.read(object.key());
             CopyPass.requireName(
-                    document.fields().strings("predecessors").contains(replaced.toBase64()));
+                    document.as(Successions.Stored.class)
+                            .predecessors()
+                            .contains(replaced.toBase64()));
             pass.write(object.key(), document);
         }
     }
@@ -144,11 +155,12 @@ public record RepositoryCopy(
     private void clusterManifest(CopyPass pass) throws IOException, InterruptedException {
         var key = pass.layout.clusterManifest();
         var document = pass.read(key);
-        var manifest = ClusterManifest.read(document.bytes()).manifest();
+        var manifest = document.as(ClusterManifest.class);
         CopyPass.requireName(manifest.cluster().equals(cluster));
         var stored = pass.inTarget(key);
         if (stored.isEmpty()
-                || manifest.updatedAt().isAfter(stored.get().fields().time("updatedAt"))) {
+                || manifest.updatedAt()
+                        .isAfter(stored.get().as(ClusterManifest.class).updatedAt())) {
             pass.write(key, document);
         }
     }
@@ -158,11 +170,13 @@ public record RepositoryCopy(
     private void escrow(CopyPass pass) throws IOException, InterruptedException {
         var key = pass.layout.escrow();
         var document = pass.read(pass.layout.escrowSequence());
-        var fields = document.fields();
-        var digest = fields.parsed("sha256", sha256 -> new ContentDigest(sha256, 0));
-        var expected = new ContentDigest(digest.sha256(), fields.number("bytes", 1));
+        var position = document.as(Position.class);
+        var expected = new ContentDigest(position.sha256(), position.bytes());
         var stored = pass.inTarget(pass.layout.escrowSequence());
-        int order = stored.isEmpty() ? 1 : compareEscrows(fields, stored.get().fields());
+        int order =
+                stored.isEmpty()
+                        ? 1
+                        : ESCROW_ORDER.compare(position, stored.get().as(Position.class));
         if (order < 0 || (order == 0 && CopyPass.matches(target, key, expected))) {
             return;
         }
@@ -175,20 +189,11 @@ public record RepositoryCopy(
         }
     }
 
-    /// A sequence number is used again if `escrow.json` is deleted from the source.
-    private static int compareEscrows(JsonFields one, JsonFields other) throws DocumentException {
-        int order = one.time("createdAt").compareTo(other.time("createdAt"));
-        if (order == 0) {
-            order = Long.compare(one.number("sequence", 0), other.number("sequence", 0));
-        }
-        return order != 0 ? order : one.time("writtenAt").compareTo(other.time("writtenAt"));
-    }
-
     private static void lineage(CopyPass pass, ObjectKey key)
             throws IOException, InterruptedException {
         if (!pass.has(key)) {
             var document = pass.read(key);
-            var lineage = LineageManifest.read(document.fields()).lineage();
+            var lineage = document.as(LineageManifest.class).lineage();
             CopyPass.requireName(pass.layout.lineage(lineage).equals(key));
             pass.write(key, document);
         }
@@ -211,8 +216,7 @@ public record RepositoryCopy(
             // Manifests and verification records have a signed ID too, but no reason.
             var hold = pass.read(key);
             CopyPass.requireName(
-                    hold.fields().optionalString("reason").isPresent()
-                            && hold.fields().string("id").equals(place.id().toString()));
+                    hold.as(RetentionHold.Stored.class).id().equals(place.id().toString()));
             if (complete) {
                 pass.write(key, hold);
             } else {
@@ -238,7 +242,7 @@ public record RepositoryCopy(
         var layout = pass.layout;
         var key = layout.manifest(place.lineage(), place.id());
         var document = pass.read(key);
-        var manifest = ManifestFormat.read(document.fields());
+        var manifest = document.as(Manifest.class);
         CopyPass.requireName(
                 manifest.cluster().equals(cluster)
                         && layout.manifest(manifest.lineage(), manifest.id()).equals(key));
@@ -271,7 +275,7 @@ public record RepositoryCopy(
         }
         if (layout.drillTime(key).isPresent()) {
             var document = pass.read(key);
-            CopyPass.requireName(layout.drill(DrillRecord.read(document.fields())).equals(key));
+            CopyPass.requireName(layout.drill(document.as(DrillRecord.class)).equals(key));
             pass.write(key, document);
             return;
         }
@@ -282,7 +286,7 @@ public record RepositoryCopy(
                 && pass.keys(layout.verifications(place.lineage(), place.id()) + "corrupt-")
                         .isEmpty()) {
             var document = pass.read(key);
-            var record = VerificationRecord.read(document.fields());
+            var record = document.as(VerificationRecord.class);
             CopyPass.requireName(layout.verification(record).equals(key));
             if (record.level().verified() || record.reportsMismatch()) {
                 pass.write(key, document);

@@ -1,5 +1,7 @@
 package dev.quorate.backup.format;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -8,7 +10,8 @@ import java.util.regex.Pattern;
 ///
 /// @param cluster the cluster whose backup was restored
 /// @param revision the last revision that both lineages share
-public record LineageOrigin(String cluster, LineageId lineage, long revision) {
+public record LineageOrigin(
+        String cluster, LineageId lineage, @JsonProperty("forkRevision") long revision) {
     private static final Pattern FORM = Pattern.compile("([a-z0-9-]+)/([^/@]+)@([1-9]\\d{0,18})");
 
     /// Parses the text form. Returns empty if the text is not valid.

@@ -13,42 +13,49 @@ import java.util.TreeMap;
 /// A stored JSON document and the status of its signature. The field `signature` is an Ed25519
 /// signature over the canonical form of all other fields, including `signer` and any fields that
 /// this version does not know.
-public record SignedJson(JsonFields fields, SignatureStatus signatureStatus) {
+public record SignedJson(Map<String, Object> fields, SignatureStatus signatureStatus) {
     private static final String SIGNATURE = "signature";
     private static final String SIGNER = "signer";
 
-    public static byte[] write(Map<String, ?> content, SigningKey key) {
-        var fields = new TreeMap<String, Object>(content);
+    private record Signer(String publicKey, String fingerprint) {}
+
+    private record Envelope(Signer signer) {}
+
+    /// Signs the fields of a record.
+    public static byte[] write(Object content, SigningKey key) {
+        var fields = RecordBinding.fields(content);
+        var signer = key.verifyingKey();
         fields.put(
-                SIGNER,
-                Map.of(
-                        "publicKey", key.verifyingKey().toBase64(),
-                        "fingerprint", key.verifyingKey().fingerprint()));
+                SIGNER, RecordBinding.fields(new Signer(signer.toBase64(), signer.fingerprint())));
         var signature = key.sign(CanonicalJson.bytes(fields));
         fields.put(SIGNATURE, Base64.getEncoder().encodeToString(signature));
         return CanonicalJson.bytes(fields);
     }
 
     public static SignedJson read(byte[] bytes) throws DocumentException {
-        var values = new TreeMap<>(CanonicalJson.read(bytes));
-        var signature = values.remove(SIGNATURE);
-        var fields = new JsonFields(values);
+        var fields = new TreeMap<>(CanonicalJson.read(bytes));
+        var signature = fields.remove(SIGNATURE);
         return new SignedJson(
                 fields,
                 signature == null ? new SignatureStatus.Unsigned() : check(fields, signature));
     }
 
+    /// Returns the content as a record, whether or not the signature is valid.
+    public <T extends Record> T as(Class<T> type) throws DocumentException {
+        return RecordBinding.read(fields, type);
+    }
+
     /// Reads a document of a store.
     ///
     /// @throws DocumentException if it is invalid, or the trusted key has not signed it
-    public static JsonFields readTrusted(BackupStore store, ObjectKey key, VerifyingKey trusted)
+    public static SignedJson readTrusted(BackupStore store, ObjectKey key, VerifyingKey trusted)
             throws IOException {
         var json = read(SmallObject.read(store, key));
         var problem = json.signatureStatus().problem("the document", trusted);
         if (problem.isPresent()) {
             throw new DocumentException(problem.get());
         }
-        return json.fields();
+        return json;
     }
 
     /// Returns a stored document in the form in which it was written.
@@ -56,16 +63,17 @@ public record SignedJson(JsonFields fields, SignatureStatus signatureStatus) {
         return CanonicalJson.bytes(CanonicalJson.read(bytes));
     }
 
-    private static SignatureStatus check(JsonFields fields, Object signature) {
+    private static SignatureStatus check(Map<String, Object> fields, Object signature) {
         if (!(signature instanceof String text)) {
             return new SignatureStatus.Invalid("signature is not a string");
         }
         try {
-            var key = fields.object(SIGNER).parsed("publicKey", VerifyingKey::parse);
-            if (!key.fingerprint().equals(fields.object(SIGNER).string("fingerprint"))) {
+            var signer = RecordBinding.read(fields, Envelope.class).signer();
+            var key = VerifyingKey.parse(signer.publicKey());
+            if (!key.fingerprint().equals(signer.fingerprint())) {
                 return new SignatureStatus.Invalid("the fingerprint does not match the public key");
             }
-            var content = CanonicalJson.bytes(fields.values());
+            var content = CanonicalJson.bytes(fields);
             return key.verify(content, Base64.getDecoder().decode(text))
                     ? new SignatureStatus.Signed(key)
                     : new SignatureStatus.Invalid(

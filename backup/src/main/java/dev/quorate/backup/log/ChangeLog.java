@@ -205,7 +205,7 @@ public final class ChangeLog {
                         unusable.accept(new Unusable(key, "is not signed by the cluster's key"));
                         continue;
                     }
-                    var gap = Gap.read(json.fields());
+                    var gap = json.as(Gap.class);
                     if (layout.gap(gap).equals(key)) {
                         gaps.add(gap);
                     } else {
@@ -405,7 +405,7 @@ public final class ChangeLog {
 
     /// Records a gap. An existing record is replaced only if it is unreadable or untrusted.
     public void record(Gap gap, SigningKey key) throws IOException, InterruptedException {
-        var name = SignedJson.write(gap.fields(), key);
+        var name = SignedJson.write(gap, key);
         if (!SmallObject.publish(store, layout.gap(gap), name) && !isRecorded(gap)) {
             store.put(layout.gap(gap), ObjectSource.of(name), PutCondition.ALWAYS);
         }

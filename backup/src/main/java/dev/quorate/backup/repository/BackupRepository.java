@@ -49,7 +49,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -165,7 +164,7 @@ public final class BackupRepository {
             throws IOException, InterruptedException {
         store.put(
                 layout.lineage(clusterManifest.lineage()),
-                ObjectSource.of(SignedJson.write(clusterManifest.fields(), key)),
+                ObjectSource.of(SignedJson.write(clusterManifest, key)),
                 PutCondition.IF_ABSENT);
     }
 
@@ -345,7 +344,7 @@ public final class BackupRepository {
             throws IOException, InterruptedException {
         store.put(
                 layout.verification(verification),
-                ObjectSource.of(SignedJson.write(verification.fields(), key)),
+                ObjectSource.of(SignedJson.write(verification, key)),
                 PutCondition.IF_ABSENT);
     }
 
@@ -373,7 +372,7 @@ public final class BackupRepository {
             throws IOException, InterruptedException {
         var content =
                 SignedJson.write(
-                        Map.of("format", 1, "id", manifest.id().toString(), "reason", reason), key);
+                        new RetentionHold.Stored(1, manifest.id().toString(), reason), key);
         store.put(holdKey(manifest), ObjectSource.of(content), PutCondition.ALWAYS);
         if (!complete(manifest)) {
             store.delete(holdKey(manifest));

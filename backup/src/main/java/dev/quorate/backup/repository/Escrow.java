@@ -19,6 +19,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -66,6 +67,22 @@ public final class Escrow {
 
         static LastUpload read(StoredClusterState state) throws IOException {
             return file(state).readIfValid().orElse(new LastUpload(1, 0, "", ""));
+        }
+    }
+
+    /// The content of `escrow.json`.
+    ///
+    /// @param createdAt when the cluster was created
+    /// @param sha256 the digest of `escrow.age`
+    public record Position(
+            int format,
+            long sequence,
+            Instant createdAt,
+            Instant writtenAt,
+            String sha256,
+            long bytes) {
+        public Position {
+            sha256 = new Sha256(sha256).hex();
         }
     }
 
@@ -173,20 +190,7 @@ public final class Escrow {
         }
         store.put(layout.escrow(), ObjectSource.of(bytes.toByteArray()), PutCondition.ALWAYS);
         var encrypted = sha256(bytes.toByteArray());
-        var position =
-                Map.of(
-                        "format",
-                        1,
-                        "sequence",
-                        sequence,
-                        "createdAt",
-                        "" + record.createdAt(),
-                        "writtenAt",
-                        "" + now,
-                        "sha256",
-                        encrypted,
-                        "bytes",
-                        bytes.size());
+        var position = new Position(1, sequence, record.createdAt(), now, encrypted, bytes.size());
         store.put(
                 layout.escrowSequence(),
                 ObjectSource.of(SignedJson.write(position, key)),
@@ -222,11 +226,12 @@ public final class Escrow {
     public long newest(VerifyingKey key, Instant createdAt) throws IOException {
         try {
             var json = SignedJson.read(SmallObject.read(store, layout.escrowSequence()));
-            var order = json.fields().time("createdAt").compareTo(createdAt);
+            var position = json.as(Position.class);
+            var order = position.createdAt().compareTo(createdAt);
             if (!json.signatureStatus().isSignedBy(key) || order < 0) {
                 return 0;
             }
-            return order > 0 ? Long.MAX_VALUE : json.fields().number("sequence", 0);
+            return order > 0 ? Long.MAX_VALUE : position.sequence();
         } catch (NoSuchFileException | DocumentException | UnreadableException none) {
             return 0;
         }

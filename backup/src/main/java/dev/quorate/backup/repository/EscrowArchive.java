@@ -3,6 +3,7 @@ package dev.quorate.backup.repository;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
@@ -22,9 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -41,7 +40,6 @@ public final class EscrowArchive {
 
     static final int BYTES_MAX = 64 << 20;
 
-    private static final int FORMAT = 1;
     private static final String SIGNATURE = "signature.json";
     private static final String RECORD = "record.json";
     private static final List<String> TREES =
@@ -60,6 +58,10 @@ public final class EscrowArchive {
     /// @param link the target of a symbolic link; empty for a file
     @SuppressWarnings("ArrayRecordComponent") // entries are never compared
     private record Entry(String link, byte[] content) {}
+
+    /// @param files the result of [#digest]
+    @Versioned(format = 1)
+    private record Signature(String cluster, long sequence, Instant writtenAt, String files) {}
 
     /// An archive whose content matches its signature. The caller decides whether to trust the
     /// signer.
@@ -119,8 +121,7 @@ public final class EscrowArchive {
 
     /// Returns a tar file with the files and a signature over all of them.
     byte[] pack(String cluster, long sequence, Instant now, SigningKey key) throws IOException {
-        var fields = new HashMap<String, Object>(Map.of("format", FORMAT, "cluster", cluster));
-        fields.putAll(Map.of("sequence", sequence, "writtenAt", now.toString(), "files", digest()));
+        var fields = new Signature(cluster, sequence, now, digest());
         var all = new TreeMap<>(entries);
         all.put(SIGNATURE, new Entry("", SignedJson.write(fields, key)));
         var bytes = new ByteArrayOutputStream();
@@ -176,18 +177,15 @@ public final class EscrowArchive {
             throw new DocumentException("it is not signed");
         }
         var json = SignedJson.read(signature.content());
-        var fields = json.fields();
+        var fields = json.as(Signature.class);
         if (!(json.signatureStatus() instanceof SignatureStatus.Signed(var signer))
-                || !fields.string("files").equals(archive.digest())) {
+                || !fields.files().equals(archive.digest())) {
             throw new DocumentException("its content does not match its signature");
         }
-        if (fields.number("format", 1) > FORMAT) {
-            throw new DocumentException("it was written by a newer Quorate version");
+        if (!fields.cluster().equals(cluster)) {
+            throw new DocumentException("it belongs to cluster " + fields.cluster());
         }
-        if (!fields.string("cluster").equals(cluster)) {
-            throw new DocumentException("it belongs to cluster " + fields.string("cluster"));
-        }
-        return new Signed(archive, signer, fields.number("sequence", 0), fields.time("writtenAt"));
+        return new Signed(archive, signer, fields.sequence(), fields.writtenAt());
     }
 
     /// Returns whether the state has any file that [#install] would replace.

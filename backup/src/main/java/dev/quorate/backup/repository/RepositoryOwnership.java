@@ -37,7 +37,8 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
     }
 
     private ClusterManifest.Found readManifest() throws IOException {
-        return ClusterManifest.read(SmallObject.read(store, layout.clusterManifest()));
+        var json = SignedJson.read(SmallObject.read(store, layout.clusterManifest()));
+        return new ClusterManifest.Found(json.as(ClusterManifest.class), json.signatureStatus());
     }
 
     /// Treats an unreadable `cluster.json` as missing.
@@ -88,7 +89,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
 
     Optional<Unreadable> claim(ClusterManifest clusterManifest, SigningKey key)
             throws IOException, InterruptedException {
-        var content = ObjectSource.of(SignedJson.write(clusterManifest.fields(), key));
+        var content = ObjectSource.of(SignedJson.write(clusterManifest, key));
         var untrusted = requireOwner(clusterManifest.uid(), key.verifyingKey());
         new Successions(store, layout).publish(key);
         if (store.find(layout.clusterManifest()).isEmpty()) {

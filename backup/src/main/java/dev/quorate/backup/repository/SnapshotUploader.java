@@ -6,7 +6,6 @@ import dev.quorate.backup.catalog.KeyCheckValue;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Manifest.Auth;
 import dev.quorate.backup.catalog.Manifest.Source;
-import dev.quorate.backup.catalog.ManifestFormat;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
@@ -124,7 +123,7 @@ public final class SnapshotUploader {
         context.before().pass();
         var manifest = manifest(draft, encoder.checked(), stored, context.clock().instant());
         var manifestKey = layout.manifest(draft.lineage(), draft.id());
-        var content = SignedJson.write(ManifestFormat.fields(manifest), key);
+        var content = SignedJson.write(manifest, key);
         if (!SmallObject.publish(store, manifestKey, content)) {
             throw alreadyExists(manifestKey);
         }

@@ -21,7 +21,6 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -31,7 +30,10 @@ import java.util.function.Predicate;
 /// store can add one. Trust therefore extends only from a key to its predecessors, never to a
 /// successor. The only effect on a replaced key is that its manager stops writing and reports it.
 public record Successions(BackupStore store, RepositoryLayout layout) {
-    private static final String PREDECESSORS = "predecessors";
+    /// The content of a succession record.
+    ///
+    /// @param predecessors public keys in base64
+    public record Stored(int format, List<String> predecessors) {}
 
     /// The claim that a key was replaced.
     ///
@@ -91,7 +93,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     private Optional<VerifyingKey> successor(ObjectKey record) throws IOException {
         try {
             var json = SignedJson.read(SmallObject.read(store, record));
-            var earlier = json.fields().strings(PREDECESSORS).stream().map(VerifyingKey::parse);
+            var earlier = json.as(Stored.class).predecessors().stream().map(VerifyingKey::parse);
             return json.signatureStatus() instanceof SignatureStatus.Signed(var signer)
                     ? Optional.of(signer.succeeding(earlier.toList()))
                     : Optional.empty();
@@ -142,7 +144,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         var names = earlier.stream().map(VerifyingKey::toBase64).toList();
         for (var predecessor : earlier) {
             var record = layout.succession(predecessor);
-            var content = SignedJson.write(Map.of("format", 1, PREDECESSORS, names), key);
+            var content = SignedJson.write(new Stored(1, names), key);
             if (store.find(record).isEmpty() && !SmallObject.publish(store, record, content)) {
                 requireCurrent(key.verifyingKey());
             }

@@ -211,8 +211,8 @@ class RepositoryCheckTest {
                 9,
                 0,
                 Optional.empty(),
-                new DrillRecord.Phases(second, second, second, second, second),
-                second,
+                new DrillRecord.Timing(
+                        new DrillRecord.Phases(second, second, second, second, second), second),
                 100,
                 "test",
                 at);

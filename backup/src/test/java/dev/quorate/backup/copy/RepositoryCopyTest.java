@@ -188,7 +188,7 @@ class RepositoryCopyTest {
                         List.of(),
                         Map.of(),
                         NOON.plusSeconds(second));
-        plant(LAYOUT.clusterManifest(), SignedJson.write(manifest.fields(), source.key));
+        plant(LAYOUT.clusterManifest(), SignedJson.write(manifest, source.key));
     }
 
     private void escrow(String content, long sequence, int second) throws Exception {
@@ -266,7 +266,7 @@ class RepositoryCopyTest {
         source.log.record(new Gap(LINEAGE, 1, 999, "forged", NOON), attacker);
         plant(
                 LAYOUT.clusterManifest(),
-                SignedJson.write(GoldenBackup.clusterManifest("uid").fields(), attacker));
+                SignedJson.write(GoldenBackup.clusterManifest("uid"), attacker));
         var manifest = Files.readAllBytes(source.file(base, "manifest.json"));
         // A manifest has a signed ID, like a hold, which would keep the backup forever.
         plant(LAYOUT.part(LINEAGE, base.id(), "hold.json"), manifest);

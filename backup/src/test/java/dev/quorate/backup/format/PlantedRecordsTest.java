@@ -69,10 +69,10 @@ class PlantedRecordsTest {
 
         for (var planted :
                 List.of(
-                        SignedJson.write(
-                                GoldenBackup.clusterManifest("uid-2").fields(), UNTRUSTED_KEY),
-                        SignedJson.write(ours.fields(), UNTRUSTED_KEY),
-                        CanonicalJson.bytes(GoldenBackup.clusterManifest("uid-2").fields()),
+                        SignedJson.write(GoldenBackup.clusterManifest("uid-2"), UNTRUSTED_KEY),
+                        SignedJson.write(ours, UNTRUSTED_KEY),
+                        CanonicalJson.bytes(
+                                RecordBinding.fields(GoldenBackup.clusterManifest("uid-2"))),
                         new byte[3 << 20],
                         new byte[0])) {
             replace(file, planted);

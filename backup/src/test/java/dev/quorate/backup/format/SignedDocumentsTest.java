@@ -10,7 +10,10 @@ import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.repository.Escrow;
+import dev.quorate.backup.repository.Successions;
 import dev.quorate.certs.SigningKey;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +94,22 @@ class SignedDocumentsTest {
                 "revision":50},"format":1,"id":"20260102T120000.250Z-47","level":"restored",
                 "lineage":"cdf818194e3a8c32-00ff","stored":{"bytes":700,"sha256":"SHA256"},"toolVersion":"0.1.0"}
                 """),
+        HOLD(
+                RetentionHold.Stored.class,
+                """
+                {"format":1,"id":"20260102T120000.250Z-47","reason":"audit"}
+                """),
+        SUCCESSION(
+                Successions.Stored.class,
+                """
+                {"format":1,"predecessors":["a2V5"]}
+                """),
+        ESCROW(
+                Escrow.Position.class,
+                """
+                {"bytes":700,"createdAt":"2026-01-02T12:00:00Z","format":1,"sequence":4,"sha256":"SHA256",
+                "writtenAt":"2026-01-02T13:00:00.500Z"}
+                """),
         DRILL(
                 DrillRecord.class,
                 """
@@ -109,34 +128,14 @@ class SignedDocumentsTest {
         }
 
         Record read(String text) throws DocumentException {
-            var f = SignedJson.read(text.getBytes(UTF_8)).fields(); // OLD
-            return type == Manifest.class
-                    ? dev.quorate.backup.catalog.ManifestFormat.read(f)
-                    : type == Gap.class
-                            ? Gap.read(f)
-                            : type == DrillRecord.class
-                                    ? DrillRecord.read(f)
-                                    : type == LineageManifest.class
-                                            ? LineageManifest.read(f)
-                                            : type == VerificationRecord.class
-                                                    ? VerificationRecord.read(f)
-                                                    : ClusterManifest.read(text.getBytes(UTF_8))
-                                                            .manifest(); // OLD
+            return SignedJson.read(text.getBytes(UTF_8)).as(type);
         }
     }
-
-    @SuppressWarnings("unchecked")
-    static java.util.Map<String, Object> old(Record r) throws Exception {
-        if (r instanceof Manifest m) return dev.quorate.backup.catalog.ManifestFormat.fields(m);
-        var f = r.getClass().getDeclaredMethod("fields");
-        f.setAccessible(true);
-        return (java.util.Map<String, Object>) f.invoke(r);
-    } // OLD
 
     @ParameterizedTest
     @EnumSource
     void writesAndSignsTheGoldenBytes(Golden golden) throws Exception {
-        var written = SignedJson.write(old(golden.read(golden.json)), KEY);
+        var written = SignedJson.write(golden.read(golden.json), KEY);
 
         assertThat(SignedJson.read(written).signatureStatus().isSignedBy(KEY.verifyingKey()))
                 .isTrue();
@@ -157,7 +156,7 @@ class SignedDocumentsTest {
     void rejectsMissingFieldsWrongTypesAndNegativeNumbers(Golden golden) {
         for (var field : FIELD.matcher(golden.json).results().toList()) {
             var name = field.group(1);
-            if (name.equals("kind")) continue; // OLD
+
             var value = field.group(2);
             var others =
                     value.startsWith("\"")

@@ -260,8 +260,9 @@ public final class DrillRunner {
                     keys,
                     redaction.hashKv(hashKv),
                     problem,
-                    new DrillRecord.Phases(fetch, rebuild, install, start, verify),
-                    compared,
+                    new DrillRecord.Timing(
+                            new DrillRecord.Phases(fetch, rebuild, install, start, verify),
+                            compared),
                     chain.storedBytes(),
                     settings.toolVersion(),
                     began);

@@ -3,7 +3,7 @@ package dev.quorate.app.backup;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.VerificationEvidence;
+import dev.quorate.backup.format.RecordBinding;
 import dev.quorate.backup.format.SignatureStatus;
 
 import java.time.Instant;
@@ -80,7 +80,7 @@ public record BackupInfo(
                 new Verification(
                         backup.level().text(),
                         backup.verifiedAt(backup.level()),
-                        backup.evidence().map(VerificationEvidence::fields)),
+                        backup.evidence().map(RecordBinding::fields)),
                 backup.held(),
                 backup.lineage().imported(),
                 scope.address() + "/" + scope.repository().location(manifest),

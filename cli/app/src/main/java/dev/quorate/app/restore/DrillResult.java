@@ -50,6 +50,6 @@ public record DrillResult(
                 drill.keys(),
                 drill.hashKv(),
                 drill.storedBytes(),
-                new Seconds(PhaseTimes.of(drill.phases()), drill.compareTime()));
+                new Seconds(PhaseTimes.of(drill.phases()), drill.timing().compare()));
     }
 }

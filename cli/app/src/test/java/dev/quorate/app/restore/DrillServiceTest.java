@@ -69,8 +69,9 @@ public class DrillServiceTest {
                 keys,
                 0,
                 problem,
-                new DrillRecord.Phases(second, second, second, second, second),
-                keys == 0 ? Duration.ZERO : second,
+                new DrillRecord.Timing(
+                        new DrillRecord.Phases(second, second, second, second, second),
+                        keys == 0 ? Duration.ZERO : second),
                 100,
                 "test",
                 TAKEN.plusSeconds(3600));

@@ -1,0 +1,17 @@
+package dev.quorate.backup.format;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/// Marks a record that is stored with a `format` field, and is not read from a newer format.
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+public @interface Versioned {
+    /// The format version that is written, and the newest that can be read.
+    int format();
+
+    /// The paths of the numbers that must be at least 1.
+    String[] positive() default {};
+}
