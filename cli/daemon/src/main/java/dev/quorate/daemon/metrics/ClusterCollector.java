@@ -27,6 +27,8 @@ import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.LatestDrill;
 
+import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,7 +67,7 @@ public final class ClusterCollector implements ReconcileListener {
     private final long created = System.nanoTime();
     private final StoredClusterState state;
     private final InstantSource clock;
-    private final DurationHistogram probeDurations = new DurationHistogram();
+    private final DistributionDataPoint probeDurations;
     private final Map<String, Long> decisions = new TreeMap<>();
     private Optional<ClusterSample.Probe> probe = Optional.empty();
     private Optional<ReconcileStatus> decision = Optional.empty();
@@ -81,7 +83,9 @@ public final class ClusterCollector implements ReconcileListener {
     /// The last time at which the cluster was probed or, not being active, needed no probe.
     private volatile Instant monitoredAt;
 
-    ClusterCollector(StoredClusterState state, InstantSource clock) {
+    ClusterCollector(
+            StoredClusterState state, InstantSource clock, DistributionDataPoint probeDurations) {
+        this.probeDurations = probeDurations;
         this.state = state;
         this.clock = clock;
         this.storeProbedAt = clock.instant();
@@ -93,7 +97,7 @@ public final class ClusterCollector implements ReconcileListener {
     @Override
     public void observed(ClusterSpec spec, ClusterView view, Duration took) {
         progressed();
-        probeDurations.add(took);
+        probeDurations.observe(took.toNanos() / 1e9);
         // If the doubt lasts, the cluster is reported as not monitored.
         if (read(() -> StatusService.archiveContradicts(state, view), false)) {
             return;
@@ -226,9 +230,7 @@ public final class ClusterCollector implements ReconcileListener {
                         .or(() -> probed);
         synchronized (this) {
             return new ClusterSample(
-                    state.name(),
                     probe,
-                    probeDurations.counts(),
                     decision,
                     new TreeMap<>(decisions),
                     reconcileErrors,

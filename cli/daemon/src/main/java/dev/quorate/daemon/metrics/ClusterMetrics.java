@@ -1,293 +1,188 @@
 package dev.quorate.daemon.metrics;
 
-import static dev.quorate.daemon.metrics.MetricFamily.point;
-
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Health;
 import dev.quorate.daemon.metrics.ClusterSample.Probe;
-import dev.quorate.daemon.metrics.MetricFamily.Buckets;
-import dev.quorate.daemon.metrics.MetricFamily.Point;
-import dev.quorate.daemon.metrics.MetricFamily.Type;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ReconcileStatus;
 
-import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.BiFunction;
-import java.util.function.Function;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Stream;
 
 /// Defines the metrics for health, members and the daemon's decisions.
-final class ClusterMetrics {
-    private static final List<String> CLUSTER = List.of("cluster");
-    private static final List<String> MEMBER = List.of("cluster", "member");
-    private static final double MILLISECONDS = 1e3;
+record ClusterMetrics(ClusterSample sample, Series series) {
+    void collect() {
+        sample.conditions().ifPresent(this::conditions);
+        sample.probe().ifPresent(this::cluster);
+        sample.decision().ifPresent(this::decision);
+        series.counter(
+                "quorate_reconcile_errors_total",
+                "Reconcile passes that failed",
+                sample.reconcileErrors());
+        for (var kind : sample.decisions().entrySet()) {
+            series.with("kind", kind.getKey())
+                    .counter(
+                            "quorate_reconcile_decisions_total",
+                            "Decisions made by this daemon",
+                            kind.getValue());
+        }
+        if (sample.probe().flatMap(probe -> probe.spec().external()).isEmpty()) {
+            series.gauge(
+                    "quorate_auto_repair_enabled",
+                    "1 if automatic repair is enabled, 0 after `cluster pause`",
+                    sample.stored().suspensions().map(all -> all.pause().isEmpty()));
+        }
+    }
 
-    static final List<MetricFamily<ClusterSample>> ALL =
-            List.of(
-                    new MetricFamily<>(
+    private void conditions(List<Condition> conditions) {
+        for (var health : Health.values()) {
+            series.with("health", health.name().toLowerCase(Locale.ROOT))
+                    .gauge(
                             "quorate_cluster_health",
-                            Type.GAUGE,
-                            List.of("cluster", "health"),
                             "1 for the verdict of `cluster status` (`healthy`, `degraded`,"
                                     + " `critical`, `unknown`), 0 for the others",
-                            ClusterMetrics::health),
-                    new MetricFamily<>(
+                            health == Health.of(conditions));
+        }
+        for (var type : Condition.Type.values()) {
+            series.with("type", type.text())
+                    .with("severity", type.severity().text())
+                    .gauge(
                             "quorate_cluster_condition",
-                            Type.GAUGE,
-                            List.of("cluster", "type", "severity"),
                             "1 if the cluster has a condition of this type, otherwise 0",
-                            ClusterMetrics::conditions),
-                    gauge(
-                            "quorate_cluster_up",
-                            "1 if at least one member responds",
-                            probe -> probe.view().answers().isEmpty() ? 0 : 1),
-                    gauge(
-                            "quorate_cluster_has_quorum",
-                            "1 if a majority of voters serve linearizable reads",
-                            probe -> probe.view().quorum().held() ? 1 : 0),
-                    gauge(
-                            "quorate_cluster_has_leader",
-                            "1 if the healthy voters agree on a leader",
-                            probe -> probe.view().leader().isPresent() ? 1 : 0),
-                    gauge(
-                            "quorate_cluster_failure_tolerance",
-                            "Number of voters that can fail without loss of quorum; negative if"
-                                + " quorum is lost; omitted if a voter of an external cluster has"
-                                + " never been reachable",
-                            sample ->
-                                    sample.probe().filter(probe -> !probe.view().partlyObserved()),
-                            probe -> probe.view().quorum().faultTolerance()),
-                    gauge(
-                            "quorate_cluster_members_desired",
-                            "Number of voters in the spec of a managed cluster",
-                            ClusterMetrics::managed,
-                            probe -> probe.spec().members()),
-                    new MetricFamily<>(
+                            conditions.stream().anyMatch(condition -> condition.type() == type));
+        }
+    }
+
+    private void cluster(Probe probe) {
+        var view = probe.view();
+        series.gauge(
+                "quorate_cluster_up",
+                "1 if at least one member responds",
+                !view.answers().isEmpty());
+        series.gauge(
+                "quorate_cluster_has_quorum",
+                "1 if a majority of voters serve linearizable reads",
+                view.quorum().held());
+        series.gauge(
+                "quorate_cluster_has_leader",
+                "1 if the healthy voters agree on a leader",
+                view.leader().isPresent());
+        series.gauge(
+                "quorate_cluster_revision",
+                "Highest revision reported by any member; 0 if none responds",
+                view.revision());
+        series.gauge(
+                "quorate_cluster_probe_timestamp_seconds",
+                "Time of the last completed probe",
+                view.at());
+        if (!view.partlyObserved()) {
+            series.gauge(
+                    "quorate_cluster_failure_tolerance",
+                    "Number of voters that can fail without loss of quorum; negative if quorum is"
+                            + " lost; omitted if a voter of an external cluster has never been"
+                            + " reachable",
+                    view.quorum().faultTolerance());
+        }
+        if (probe.spec().external().isEmpty()) {
+            series.gauge(
+                    "quorate_cluster_members_desired",
+                    "Number of voters in the spec of a managed cluster",
+                    probe.spec().members());
+            series.gauge(
+                    "quorate_cluster_db_quota_bytes",
+                    "Database size at which a managed cluster rejects writes",
+                    probe.spec().etcd().quotaBytes());
+        }
+        view.members().forEach(member -> member(probe, member));
+        counts(view);
+        view.alarms().forEach((alarm, members) -> members.forEach(id -> alarm(view, alarm, id)));
+    }
+
+    private void member(Probe probe, MemberView member) {
+        var view = probe.view();
+        var own = series.with("member", label(member, view));
+        if (probe.spec().external().isEmpty() || member.state() != MemberView.State.UNKNOWN) {
+            own.gauge(
+                    "quorate_member_healthy",
+                    "1 if the member serves linearizable reads; omitted for a member of an external"
+                            + " cluster that has never been reachable",
+                    member.healthy());
+        }
+        var answer = member.answered();
+        own.gauge(
+                "quorate_member_raft_lag_entries",
+                "Applied Raft entries by which the member trails the most advanced voter",
+                answer.map(at -> Math.max(0, view.appliedIndexMax() - at.appliedIndex())));
+        own.gauge(
+                "quorate_member_db_size_bytes",
+                "Size of the member's database file",
+                answer.map(Answered::dbSize));
+        own.gauge(
+                "quorate_member_db_size_in_use_bytes",
+                "Part of the database file that is in use; defragmentation reclaims the rest",
+                answer.map(Answered::dbSizeInUse));
+    }
+
+    private void counts(ClusterView view) {
+        record Group(String role, String state) {}
+        var counts = new HashMap<Group, Integer>();
+        for (var member : view.members()) {
+            var role = member.member().learner() ? "learner" : "voter";
+            counts.merge(
+                    new Group(role, member.state().name().toLowerCase(Locale.ROOT)),
+                    1,
+                    Integer::sum);
+        }
+        for (var group : counts.entrySet()) {
+            series.with("role", group.getKey().role())
+                    .with("state", group.getKey().state())
+                    .gauge(
                             "quorate_cluster_members",
-                            Type.GAUGE,
-                            List.of("cluster", "role", "state"),
                             "Number of members by role (`voter`, `learner`) and state (`healthy`,"
                                 + " `learning`, `unresponsive`, `unstarted`, `crashed`, `corrupt`,"
                                 + " `lost`, `unknown`); zero counts are omitted",
-                            ClusterMetrics::members),
-                    gauge(
-                            "quorate_cluster_revision",
-                            "Highest revision reported by any member; 0 if none responds",
-                            probe -> probe.view().revision()),
-                    gauge(
-                            "quorate_cluster_db_quota_bytes",
-                            "Database size at which a managed cluster rejects writes",
-                            ClusterMetrics::managed,
-                            probe -> probe.spec().etcd().quotaBytes()),
-                    gauge(
-                            "quorate_cluster_probe_timestamp_seconds",
-                            "Time of the last completed probe",
-                            probe -> seconds(probe.view().at())),
-                    new MetricFamily<>(
-                            "quorate_cluster_probe_duration_seconds",
-                            Type.HISTOGRAM,
-                            CLUSTER,
-                            "Time taken to probe all hosts and members",
-                            sample -> Stream.of(new Buckets(of(sample), sample.probeDurations()))),
-                    new MetricFamily<>(
-                            "quorate_reconcile_errors_total",
-                            Type.COUNTER,
-                            CLUSTER,
-                            "Reconcile passes that failed",
-                            sample ->
-                                    Stream.of(
-                                            point(
-                                                    (double) sample.reconcileErrors(),
-                                                    sample.cluster()))),
-                    member(
-                            "quorate_member_healthy",
-                            "1 if the member serves linearizable reads; omitted for a member of an"
-                                    + " external cluster that has never been reachable",
-                            (probe, member) ->
-                                    probe.spec().external().isPresent()
-                                                    && member.state() == MemberView.State.UNKNOWN
-                                            ? Stream.empty()
-                                            : Stream.of(member.healthy() ? 1.0 : 0.0)),
-                    member(
-                            "quorate_member_raft_lag_entries",
-                            "Applied Raft entries by which the member trails the most advanced"
-                                    + " voter",
-                            (probe, member) ->
-                                    reported(
-                                            member,
-                                            answer ->
-                                                    Math.max(
-                                                            0,
-                                                            probe.view().appliedIndexMax()
-                                                                    - answer.appliedIndex()))),
-                    member(
-                            "quorate_member_db_size_bytes",
-                            "Size of the member's database file",
-                            (_, member) -> reported(member, Answered::dbSize)),
-                    member(
-                            "quorate_member_db_size_in_use_bytes",
-                            "Part of the database file that is in use; defragmentation reclaims the"
-                                    + " rest",
-                            (_, member) -> reported(member, Answered::dbSizeInUse)),
-                    new MetricFamily<>(
-                            "quorate_member_alarm",
-                            Type.GAUGE,
-                            List.of("cluster", "member", "alarm"),
-                            "1 for each active etcd alarm (`NOSPACE`, `CORRUPT`); `member` is `all`"
-                                    + " if the alarm names no member",
-                            ClusterMetrics::alarms),
-                    new MetricFamily<>(
+                            group.getValue());
+        }
+    }
+
+    private void alarm(ClusterView view, String alarm, MemberId id) {
+        // A removed member is known only by its ID.
+        var source = view.member(id).map(member -> label(member, view)).orElseGet(id::toString);
+        series.with("member", id.equals(MemberId.NONE) ? "all" : source)
+                .with("alarm", alarm)
+                .gauge(
+                        "quorate_member_alarm",
+                        "1 for each active etcd alarm (`NOSPACE`, `CORRUPT`); `member` is `all` if"
+                                + " the alarm names no member",
+                        1);
+    }
+
+    private void decision(ReconcileStatus status) {
+        for (var kind : ClusterCollector.KINDS) {
+            series.with("kind", kind)
+                    .gauge(
                             "quorate_reconcile_decision",
-                            Type.GAUGE,
-                            List.of("cluster", "kind"),
                             "1 for the daemon's current decision (`healthy`, `acting`, `waiting`,"
                                     + " `refused`), 0 for the others",
-                            sample ->
-                                    decision(
-                                            sample,
-                                            status ->
-                                                    ClusterCollector.KINDS.stream()
-                                                            .map(kind ->
-                                                                    point(
-                                                                            kind.equals(
-                                                                                    status.kind()),
-                                                                            sample.cluster(),
-                                                                            kind)))),
-                    new MetricFamily<>(
-                            "quorate_reconcile_decision_timestamp_seconds",
-                            Type.GAUGE,
-                            CLUSTER,
-                            "Time at which the current decision was made",
-                            sample ->
-                                    decision(
-                                            sample,
-                                            status ->
-                                                    Stream.of(
-                                                            point(
-                                                                    seconds(status.since()),
-                                                                    sample.cluster())))),
-                    new MetricFamily<>(
-                            "quorate_reconcile_decisions_total",
-                            Type.COUNTER,
-                            List.of("cluster", "kind"),
-                            "Decisions made by this daemon",
-                            ClusterMetrics::decisions),
-                    gauge(
-                            "quorate_auto_repair_enabled",
-                            "1 if automatic repair is enabled, 0 after `cluster pause`",
-                            sample ->
-                                    sample.stored()
-                                            .suspensions()
-                                            .filter(_ -> sample.probe().equals(managed(sample))),
-                            suspensions -> suspensions.pause().isEmpty() ? 1 : 0),
-                    new MetricFamily<>(
+                            kind.equals(status.kind()));
+        }
+        series.gauge(
+                "quorate_reconcile_decision_timestamp_seconds",
+                "Time at which the current decision was made",
+                status.since());
+        var reasons = status.all().map(ReconcileStatus::code).filter(code -> !code.isEmpty());
+        for (var reason : reasons.distinct().toList()) {
+            series.with("reason", reason)
+                    .gauge(
                             "quorate_auto_repair_blocked",
-                            Type.GAUGE,
-                            List.of("cluster", "reason"),
                             "1 for each reason why the daemon refuses a repair, such as"
                                     + " `QUORUM_LOST`, `PAUSED` or `STOPPED`",
-                            sample ->
-                                    decision(
-                                            sample,
-                                            status ->
-                                                    status.all()
-                                                            .map(ReconcileStatus::code)
-                                                            .filter(code -> !code.isEmpty())
-                                                            .distinct()
-                                                            .map(code ->
-                                                                    point(
-                                                                            1,
-                                                                            sample.cluster(),
-                                                                            code)))));
-
-    private ClusterMetrics() {}
-
-    private static Optional<Probe> managed(ClusterSample sample) {
-        return sample.probe().filter(probe -> probe.spec().external().isEmpty());
-    }
-
-    static double seconds(Instant at) {
-        return at.toEpochMilli() / MILLISECONDS;
-    }
-
-    private static Stream<Point> health(ClusterSample sample) {
-        return sample.conditions().map(Health::of).stream()
-                .flatMap(verdict ->
-                        Stream.of(Health.values())
-                                .map(health ->
-                                        point(
-                                                health == verdict,
-                                                sample.cluster(),
-                                                health.name().toLowerCase(Locale.ROOT))));
-    }
-
-    private static Stream<Point> conditions(ClusterSample sample) {
-        return sample.conditions().stream()
-                .flatMap(conditions ->
-                        Stream.of(Condition.Type.values())
-                                .map(type ->
-                                        point(
-                                                conditions.stream()
-                                                        .anyMatch(condition ->
-                                                                condition.type() == type),
-                                                sample.cluster(),
-                                                type.text(),
-                                                type.severity().text())));
-    }
-
-    private static List<String> of(ClusterSample sample) {
-        return List.of(sample.cluster());
-    }
-
-    private static MetricFamily<ClusterSample> gauge(
-            String name, String help, ToDoubleFunction<Probe> value) {
-        return gauge(name, help, ClusterSample::probe, value);
-    }
-
-    /// Defines a gauge with one series for each cluster for which `part` is known.
-    static <P> MetricFamily<ClusterSample> gauge(
-            String name,
-            String help,
-            Function<ClusterSample, Optional<P>> part,
-            ToDoubleFunction<P> value) {
-        return new MetricFamily<>(
-                name,
-                Type.GAUGE,
-                CLUSTER,
-                help,
-                sample ->
-                        part.apply(sample).stream()
-                                .map(known -> point(value.applyAsDouble(known), sample.cluster())));
-    }
-
-    private static MetricFamily<ClusterSample> member(
-            String name, String help, BiFunction<Probe, MemberView, Stream<Double>> value) {
-        return new MetricFamily<>(
-                name,
-                Type.GAUGE,
-                MEMBER,
-                help,
-                sample -> sample.probe().stream().flatMap(probe -> ofEach(probe, sample, value)));
-    }
-
-    private static Stream<Point> ofEach(
-            Probe probe,
-            ClusterSample sample,
-            BiFunction<Probe, MemberView, Stream<Double>> value) {
-        var view = probe.view();
-        return view.members().stream()
-                .flatMap(member ->
-                        value.apply(probe, member)
-                                .map(number ->
-                                        point(number, sample.cluster(), label(member, view))));
+                            1);
+        }
     }
 
     /// Returns the member's name, or its ID if the name is not unique, as with members added
@@ -297,67 +192,5 @@ final class ClusterMetrics {
         var namesakes =
                 view.members().stream().filter(each -> each.member().label().equals(name)).count();
         return namesakes > 1 ? member.member().id().toString() : name;
-    }
-
-    /// Labels the member that raised an alarm. A removed member is known only by its ID.
-    private static String alarmSource(ClusterView view, MemberId id) {
-        return id.equals(MemberId.NONE)
-                ? "all"
-                : view.member(id).map(member -> label(member, view)).orElseGet(id::toString);
-    }
-
-    private static Stream<Double> reported(MemberView member, ToDoubleFunction<Answered> value) {
-        return member.answered().stream().map(value::applyAsDouble);
-    }
-
-    private static Stream<Point> members(ClusterSample sample) {
-        var counts = new TreeMap<List<String>, Integer>(ClusterMetrics::compare);
-        sample.probe()
-                .ifPresent(probe ->
-                        probe.view()
-                                .members()
-                                .forEach(member ->
-                                        counts.merge(
-                                                List.of(
-                                                        sample.cluster(),
-                                                        member.member().learner()
-                                                                ? "learner"
-                                                                : "voter",
-                                                        member.state()
-                                                                .name()
-                                                                .toLowerCase(Locale.ROOT)),
-                                                1,
-                                                Integer::sum)));
-        return counts.entrySet().stream()
-                .map(entry -> new MetricFamily.Single(entry.getKey(), entry.getValue()));
-    }
-
-    private static int compare(List<String> one, List<String> other) {
-        return String.join(" ", one).compareTo(String.join(" ", other));
-    }
-
-    private static Stream<Point> alarms(ClusterSample sample) {
-        return sample.probe().stream()
-                .map(Probe::view)
-                .flatMap(view ->
-                        view.alarms().entrySet().stream()
-                                .flatMap(alarm ->
-                                        alarm.getValue().stream()
-                                                .map(id ->
-                                                        point(
-                                                                1,
-                                                                sample.cluster(),
-                                                                alarmSource(view, id),
-                                                                alarm.getKey()))));
-    }
-
-    private static Stream<Point> decision(
-            ClusterSample sample, Function<ReconcileStatus, Stream<Point>> points) {
-        return sample.decision().stream().flatMap(points);
-    }
-
-    private static Stream<Point> decisions(ClusterSample sample) {
-        return sample.decisions().entrySet().stream()
-                .map(entry -> point(entry.getValue(), sample.cluster(), entry.getKey()));
     }
 }

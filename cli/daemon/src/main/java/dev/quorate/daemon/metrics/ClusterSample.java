@@ -30,9 +30,7 @@ import java.util.Optional;
 /// @param archive empty unless this process archives the cluster
 /// @param conditions empty before the first probe
 record ClusterSample(
-        String cluster,
         Optional<Probe> probe,
-        DurationHistogram.Counts probeDurations,
         Optional<ReconcileStatus> decision,
         Map<String, Long> decisions,
         long reconcileErrors,

@@ -5,21 +5,24 @@ import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.automation.RemoteProbes.Result;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.systemd.ServiceStatus;
+import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.instrumentation.jvm.ProcessMetrics;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /// The daemon's metrics registry, with its liveness and readiness checks.
 public final class Metrics implements LiveStatus.Probes {
@@ -32,7 +35,16 @@ public final class Metrics implements LiveStatus.Probes {
     private final String version;
     private final InstantSource clock;
     private final Map<String, ClusterCollector> clusters = new ConcurrentSkipListMap<>();
-    private volatile ArchiverStatuses archives = ArchiverStatuses.NONE;
+    private final PrometheusRegistry registry = new PrometheusRegistry();
+    private final Histogram probeDurations =
+            Histogram.builder()
+                    .name("quorate_cluster_probe_duration_seconds")
+                    .help("Time taken to probe all hosts and members")
+                    .labelNames("cluster")
+                    .classicOnly()
+                    .withoutExemplars()
+                    .register(registry);
+    private volatile Function<String, Optional<ArchiverStatus>> archives = _ -> Optional.empty();
     private volatile Supplier<Map<String, Integer>> queueLengths = Map::of;
     private volatile Function<String, Optional<Result>> remote = _ -> Optional.empty();
     private volatile boolean active;
@@ -47,11 +59,14 @@ public final class Metrics implements LiveStatus.Probes {
         this.version = version;
         this.clock = clock;
         this.heartbeatAt = clock.instant();
+        ProcessMetrics.builder().register(registry);
+        registry.register((MultiCollector) this::collect);
     }
 
     /// Registers a cluster and returns its collector.
     public ClusterCollector register(StoredClusterState state) {
-        var collector = new ClusterCollector(state, clock);
+        var collector =
+                new ClusterCollector(state, clock, probeDurations.labelValues(state.name()));
         clusters.put(state.name(), collector);
         return collector;
     }
@@ -59,10 +74,11 @@ public final class Metrics implements LiveStatus.Probes {
     /// Removes the metrics of a cluster.
     public void unregister(String cluster) {
         clusters.remove(cluster);
+        probeDurations.remove(cluster);
     }
 
     /// Sets the source of archiver progress.
-    public void archives(ArchiverStatuses statuses) {
+    public void archives(Function<String, Optional<ArchiverStatus>> statuses) {
         archives = statuses;
     }
 
@@ -122,27 +138,45 @@ public final class Metrics implements LiveStatus.Probes {
     }
 
     MetricSnapshots snapshots() {
-        var samples =
-                clusters.entrySet().stream()
-                        .map(entry -> entry.getValue().sample(archives.of(entry.getKey())))
-                        .toList();
-        var daemon =
-                new DaemonSample(
-                        version,
-                        active,
-                        samples.size(),
-                        heartbeatAt,
-                        active ? queueLengths.get() : Map.of(),
-                        ProcessSample.now());
-        return new MetricSnapshots(
-                Stream.of(
-                                Exposition.of(DaemonMetrics.ALL, List.of(daemon)),
-                                Exposition.of(ClusterMetrics.ALL, samples),
-                                Exposition.of(StateMetrics.ALL, samples),
-                                Exposition.of(StoreMetrics.ALL, samples),
-                                Exposition.of(RecoveryMetrics.ALL, samples))
-                        .flatMap(each -> each)
-                        .toList());
+        return registry.scrape();
+    }
+
+    private MetricSnapshots collect() {
+        var series = new Series();
+        series.with("version", version)
+                .with("java", Runtime.version().toString())
+                .info(
+                        "quorate_build_info",
+                        "Always 1; the labels carry the Quorate and Java versions");
+        series.gauge(
+                "quorate_daemon_leader",
+                "1 if this daemon is active, 0 if it is on standby",
+                active);
+        series.gauge(
+                "quorate_daemon_clusters",
+                "Number of clusters that this daemon monitors",
+                clusters.size());
+        series.gauge(
+                "quorate_daemon_heartbeat_timestamp_seconds",
+                "Time of the last iteration of the main loop, which runs twice a second",
+                heartbeatAt);
+        if (active) {
+            for (var queue : queueLengths.get().entrySet()) {
+                series.with("channel", queue.getKey())
+                        .gauge(
+                                "quorate_notifications_queued",
+                                "Number of notifications that the channel has not accepted",
+                                queue.getValue());
+            }
+        }
+        clusters.forEach((name, collector) -> {
+            var sample = collector.sample(archives.apply(name));
+            var own = series.with("cluster", name);
+            new ClusterMetrics(sample, own).collect();
+            new StateMetrics(sample, own).collect();
+            new RecoveryMetrics(sample, own).collect();
+        });
+        return series.snapshots();
     }
 
     /// Checks liveness. Cluster health is ignored, because restarting the daemon would not improve

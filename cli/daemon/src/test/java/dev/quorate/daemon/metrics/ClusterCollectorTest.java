@@ -28,7 +28,7 @@ class ClusterCollectorTest {
     @BeforeEach
     void loseQuorum(@TempDir Path root) throws IOException {
         cluster = ClusterFixture.in(root, "dev").withBackup();
-        collector = new ClusterCollector(cluster.state(), () -> now);
+        collector = new Metrics("1", () -> now).register(cluster.state());
         probe(1);
         assertThat(after(0)).contains(Type.QUORUM_LOST);
     }
@@ -63,7 +63,7 @@ class ClusterCollectorTest {
 
     @Test
     void reportsThatARestartedDaemonHasNeverProbed() {
-        collector = new ClusterCollector(cluster.state(), () -> now);
+        collector = new Metrics("1", () -> now).register(cluster.state());
         assertThat(collector.conditions(active)).isEmpty();
 
         assertThat(after(60)).contains(Type.NOT_MONITORED, Type.QUORUM_LOST);
