@@ -24,6 +24,11 @@
             <groupId>org.hdrhistogram</groupId>
             <artifactId>HdrHistogram</artifactId>
         </dependency>
+        <!-- Renders the runbook's templates. -->
+        <dependency>
+            <groupId>gg.jte</groupId>
+            <artifactId>jte-runtime</artifactId>
+        </dependency>
     </dependencies>
 
     <build>
@@ -43,6 +48,25 @@
             </resource>
         </resources>
         <plugins>
+            <plugin>
+                <!-- Turns the runbook's templates into Java sources, so that the compiler checks them. -->
+                <groupId>gg.jte</groupId>
+                <artifactId>jte-maven-plugin</artifactId>
+                <version>${jte.version}</version>
+                <executions>
+                    <execution>
+                        <goals>
+                            <goal>generate</goal>
+                        </goals>
+                        <configuration>
+                            <sourceDirectory>${project.basedir}/src/main/jte</sourceDirectory>
+                            <contentType>Plain</contentType>
+                            <packageName>dev.quorate.app.restore</packageName>
+                            <trimControlStructures>true</trimControlStructures>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>

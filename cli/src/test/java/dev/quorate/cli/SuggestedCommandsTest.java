@@ -73,14 +73,16 @@ class SuggestedCommandsTest {
     void everySuggestedCommandParses() throws IOException {
         var commands = new TreeSet<String>();
         for (var module : MODULES) {
-            try (var files = Files.walk(Path.of("..", module, "src/main/java"))) {
-                for (var file : files.filter(Files::isRegularFile).toList()) {
-                    commands.addAll(commandsIn(Files.readString(file)));
+            try (var files = Files.walk(Path.of("..", module, "src/main"))) {
+                for (var file : files.filter(SuggestedCommandsTest::hasMessages).toList()) {
+                    commands.addAll(commandsIn(source(file)));
                 }
             }
         }
 
-        assertThat(commands).hasSizeGreaterThan(200).contains("host check -c %s");
+        assertThat(commands)
+                .hasSizeGreaterThan(200)
+                .contains("host check -c %s", "member replace MEMBER -c %s");
         assertThat(
                         commands.stream()
                                 .flatMap(command ->
@@ -95,10 +97,10 @@ class SuggestedCommandsTest {
     void noMessageSuggestsSkippingThePromptOrInventsAReason() throws IOException {
         var unsafe = new TreeSet<String>();
         for (var module : MODULES) {
-            try (var files = Files.walk(Path.of("..", module, "src/main/java"))) {
-                for (var file : files.filter(Files::isRegularFile).toList()) {
+            try (var files = Files.walk(Path.of("..", module, "src/main"))) {
+                for (var file : files.filter(SuggestedCommandsTest::hasMessages).toList()) {
                     if (!file.resolveSibling("").endsWith("demo")) {
-                        unsafe.addAll(unsafeIn(Files.readString(file)));
+                        unsafe.addAll(unsafeIn(source(file)));
                     }
                 }
             }
@@ -112,6 +114,23 @@ class SuggestedCommandsTest {
                                 "\"restore undo --confirm \"",
                                 "\" --override x --reason lost\""))
                 .allSatisfy(source -> assertThat(unsafeIn(source)).hasSize(1));
+    }
+
+    /// The dashboard's templates are HTML, and get their commands from Java.
+    private static boolean hasMessages(Path file) {
+        return file.toString()
+                .matches(".*/src/main/java/.*\\.java|.*/cli/app/src/main/jte/.*\\.jte");
+    }
+
+    /// Returns a Java source, or the lines of a template as Java literals.
+    private static String source(Path file) throws IOException {
+        var text = Files.readString(file);
+        return file.toString().endsWith(".java")
+                ? text
+                : text.replaceAll("\\$\\{[^}]*}", "%s")
+                        .replace("\\", "")
+                        .replace("\"", "\\\"")
+                        .replaceAll("(?m)^.+$", "\"$0\",");
     }
 
     private static List<String> unsafeIn(String source) {

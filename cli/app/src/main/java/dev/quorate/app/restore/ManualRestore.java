@@ -8,7 +8,6 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -60,28 +59,8 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
         }
         var file = name + "-restored.db";
         var toFile = "%s --to-file %s".formatted(restoreCommand, file);
-        var steps = new ArrayList<OwnerProcedure.Step>();
-        steps.add(
-                new OwnerProcedure.Step(
-                        "Write the restored file, and copy it to %s on every etcd node:"
-                                .formatted(OwnerProcedure.SNAPSHOT),
-                        toFile));
-        steps.addAll(
-                new OwnerProcedure(
-                                external.installation(),
-                                members,
-                                Long.toString(now.getEpochSecond()))
-                        .restore());
-        steps.add(
-                new OwnerProcedure.Step(
-                        "Check the cluster. Then delete the restored file here and on every node,"
-                                + " because it contains all secrets:",
-                        "quorate cluster status " + name));
-        var lines = new ArrayList<String>();
-        for (var i = 0; i < steps.size(); i++) {
-            lines.add("%d. %s".formatted(i + 1, steps.get(i).text()));
-            steps.get(i).commands().forEach(command -> lines.add("     " + command));
-        }
+        var lines =
+                new OwnerProcedure(external.installation(), members, now).numbered(name, toFile);
         return Optional.of(
                 new ManualRestore(
                         lines,

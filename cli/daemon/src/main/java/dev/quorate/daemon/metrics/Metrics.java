@@ -4,8 +4,8 @@ import dev.quorate.Text;
 import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.automation.RemoteProbes.Result;
 import dev.quorate.app.status.LiveStatus;
-import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.app.status.ServiceStatus;
+import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import io.prometheus.metrics.core.metrics.Histogram;

@@ -1,0 +1,73 @@
+@import static dev.quorate.app.restore.OwnerProcedure.SNAPSHOT
+@import static dev.quorate.manager.spec.ExternalSpec.Installation.*
+@param Runbook book
+!{var name = book.name();}
+!{var owner = book.owner();}
+## A member is down
+
+Quorate does not change this cluster. It follows membership changes and continues its backups while the cluster has quorum.
+
+@if(owner.installation() == KUBEADM)
+Read etcd's log on the failed node. If the member's data is lost, remove the member with `etcdctl member remove`, run `kubeadm reset` on that node, and join it again with `kubeadm join --control-plane`. Never start the first control plane node with an empty data directory: it may create a cluster of its own.
+@elseif(owner.rancher())
+Read the log on the failed node. If the member's data is lost, delete its Node object, which removes the member, and join the server again.
+@elseif(owner.installation() == KUBESPRAY)
+Read the log on the failed node. If the member's data is lost, run Kubespray's `recover-control-plane.yml`.
+@else
+Read the log on the failed node. If the member's data is lost, use `etcdctl member remove` and `etcdctl member add`, then start it with an empty data directory and `--initial-cluster-state=existing`.
+@endif
+
+```sh
+@if(owner.installation() == KUBEADM)
+tail -n 50 /var/log/pods/kube-system_etcd-*/etcd/*.log
+@else
+journalctl -u ${owner.unit()} -n 50
+@endif
+```
+
+@template.dataDeleted(book)
+
+To roll back the whole cluster in place, follow the next section with `--to-revision` and that revision instead of `--latest`.
+
+## Quorum or all data is lost
+
+If a majority of the members still have their data, start them instead: that loses nothing. Otherwise, restore all members from one snapshot file. Run the commands as root.
+
+You need Quorate ${book.facts().toolVersion()} or later, and ${book.needed()}. The commands also work on a machine that has never adopted this cluster. Quorate does not back up ${owner.alsoNeeded()}; keep a copy elsewhere.
+
+Check the restore point. If etcd has restarted with an empty data directory, the latest point is that empty cluster, and the plan names the `--to-revision` to use instead of `--latest`:
+
+```sh
+quorate restore plan -c ${name} --latest --to-file ${SNAPSHOT}${book.newMachineOptions()}
+```
+
+@if(owner.installation() == KUBEADM)
+If the spec lists the control plane nodes under `hosts` and all of them are reachable, this one command on the manager restores the cluster. Otherwise, follow the remaining steps:
+
+```sh
+quorate restore run --latest --in-place -c ${name}${book.readOptions()}
+```
+@endif
+
+Write the snapshot file, and copy it to the same path on every etcd node. Its revision is already raised, so clients discard their caches:
+
+```sh
+quorate restore run -c ${name} --latest --to-file ${SNAPSHOT}${book.newMachineOptions()}
+```
+
+@template.replaceData(owner)
+
+Quorate detects the restore and continues in a new lineage. Once etcd is up, check the cluster. Then delete the snapshot file on every node, because it contains all secrets. So do the old data directories (`*.before-*`); delete them when you no longer need them:
+
+```sh
+quorate cluster status -c ${name}
+rm ${SNAPSHOT}
+```
+
+@template.localStoreWarning(book)
+
+## The manager is lost
+
+@template.recoverState(book)
+
+If the state directory cannot be recovered, adopt the cluster again with another name or another `--store` prefix.
