@@ -29,6 +29,13 @@
             <groupId>gg.jte</groupId>
             <artifactId>jte-runtime</artifactId>
         </dependency>
+        <!-- Holds the state directory of service tests. -->
+        <dependency>
+            <groupId>com.github.marschall</groupId>
+            <artifactId>memoryfilesystem</artifactId>
+            <version>${memoryfilesystem.version}</version>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <build>
