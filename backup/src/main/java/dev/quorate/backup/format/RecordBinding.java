@@ -24,7 +24,8 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.Function;
 
-/// Converts records to and from the fields of signed documents, which `docs/reference/formats.md` describes.
+/// Converts records to and from the fields of signed documents, which `docs/reference/formats.md`
+/// describes.
 ///
 /// A document is valid if it has every field exactly as its record would be written. This one rule
 /// rejects missing fields, wrong types, and wrong constants or derived values.

@@ -42,7 +42,7 @@ final class BackupSupervisor implements AutoCloseable {
 
     BackupSupervisor(AutomationService automation) {
         this.automation = automation;
-        this.schedules = JobDispatcher.start(automation);
+        this.schedules = new JobDispatcher(automation);
     }
 
     /// Starts the archiver, the store probe, the activity recorders and the schedules of a cluster.

@@ -6,7 +6,7 @@ import dev.quorate.app.automation.ClusterLocks;
 import dev.quorate.app.automation.ClusterLocks.Assignment;
 import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.automation.RemoteProbes;
-import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Conditions;
@@ -114,7 +114,7 @@ final class ClusterSupervisor implements AutoCloseable {
             DaemonLock lock,
             DaemonConfig config,
             ClusterReconciler.Binaries binaries,
-            DaemonJobs jobs,
+            Jobs jobs,
             Metrics metrics,
             InstantSource clock,
             BooleanSupplier stopping) {

@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.DaemonLock;
-import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.daemon.metrics.Metrics;
@@ -37,7 +37,7 @@ public final class Daemon {
     private final StateDirectory directory;
     private final DaemonConfig config;
     private final ClusterReconciler.Binaries binaries;
-    private final DaemonJobs jobs;
+    private final Jobs jobs;
     private final Metrics metrics;
     private final HttpListener listener;
     private final InstantSource clock;
@@ -51,7 +51,7 @@ public final class Daemon {
     public Daemon(
             StateDirectory directory,
             ClusterReconciler.Binaries binaries,
-            DaemonJobs jobs,
+            Jobs jobs,
             Metrics metrics,
             HttpListener listener,
             InstantSource clock) {

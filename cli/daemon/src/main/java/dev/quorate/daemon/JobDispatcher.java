@@ -10,7 +10,6 @@ import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.manager.state.StateStamp;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,11 +19,9 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicReference;
 
 /// Runs the scheduled jobs of all clusters and sets a timer for each next run. Schedules are always
 /// read from the state directory, so a daemon that takes over continues where the last one stopped.
@@ -37,7 +34,7 @@ final class JobDispatcher implements AutoCloseable {
 
     private final AutomationService automation;
     private final InstantSource clock;
-    private final AtomicReference<@Nullable JobScheduler> started = new AtomicReference<>();
+    private final JobScheduler scheduler;
     private final Map<String, List<StateStamp>> stamps = new ConcurrentHashMap<>();
 
     /// The last read error of each cluster, so that a persistent error is logged only once.
@@ -55,20 +52,11 @@ final class JobDispatcher implements AutoCloseable {
     /// The wall-clock time at the last poll.
     private Instant polledAt;
 
-    private JobDispatcher(AutomationService automation) {
+    JobDispatcher(AutomationService automation) {
         this.automation = automation;
         this.clock = automation.clock();
         this.polledAt = clock.instant();
-    }
-
-    static JobDispatcher start(AutomationService automation) {
-        var dispatcher = new JobDispatcher(automation);
-        dispatcher.started.set(JobScheduler.start(dispatcher::fire));
-        return dispatcher;
-    }
-
-    private JobScheduler scheduler() {
-        return Objects.requireNonNull(started.get(), "not started");
+        this.scheduler = JobScheduler.start(this::fire);
     }
 
     /// Starts scheduling the jobs of a cluster.
@@ -81,7 +69,7 @@ final class JobDispatcher implements AutoCloseable {
         stamps.remove(cluster);
         problems.remove(cluster);
         for (var kind : JobType.values()) {
-            scheduler().cancel(cluster, kind.text());
+            scheduler.cancel(cluster, kind);
         }
     }
 
@@ -130,11 +118,14 @@ final class JobDispatcher implements AutoCloseable {
     private void set(StoredClusterState state, JobType kind, Duration delay) throws IOException {
         var now = clock.instant();
         var nextRun =
-                automation.schedule(state, kind).flatMap(schedule -> nextRun(schedule, now, delay));
+                automation
+                        .jobs()
+                        .schedule(state, kind)
+                        .flatMap(schedule -> nextRun(schedule, now, delay));
         if (nextRun.isPresent()) {
-            scheduler().set(state.name(), kind.text(), nextRun.get());
+            scheduler.set(state.name(), kind, nextRun.get());
         } else {
-            scheduler().cancel(state.name(), kind.text());
+            scheduler.cancel(state.name(), kind);
         }
     }
 
@@ -146,8 +137,7 @@ final class JobDispatcher implements AutoCloseable {
         };
     }
 
-    private void fire(String name, String job) throws InterruptedException {
-        var kind = kind(job);
+    private void fire(String name, JobType kind) throws InterruptedException {
         var state = automation.directory().cluster(name);
         if (state.isEmpty()
                 || !stamps.containsKey(name)
@@ -156,7 +146,7 @@ final class JobDispatcher implements AutoCloseable {
         }
         if (!automation.stateAvailable()
                 || (kind != JobType.SNAPSHOT && !backgroundJobs.tryAcquire())) {
-            scheduler().set(name, job, clock.instant().plus(Schedule.DEFERRAL_RETRY_INTERVAL));
+            scheduler.set(name, kind, clock.instant().plus(Schedule.DEFERRAL_RETRY_INTERVAL));
             return;
         }
         try {
@@ -166,24 +156,15 @@ final class JobDispatcher implements AutoCloseable {
             // Without a new timer, the job would silently never run again.
             LOG.atError()
                     .addKeyValue("cluster", name)
-                    .addKeyValue("job", job)
+                    .addKeyValue("job", kind.text())
                     .setCause(problem)
                     .log("job failed: {}", problem.getMessage());
-            scheduler().set(name, job, clock.instant().plus(RETRY_DELAY));
+            scheduler.set(name, kind, clock.instant().plus(RETRY_DELAY));
         } finally {
             if (kind != JobType.SNAPSHOT) {
                 backgroundJobs.release();
             }
         }
-    }
-
-    private static JobType kind(String job) {
-        for (var kind : JobType.values()) {
-            if (kind.text().equals(job)) {
-                return kind;
-            }
-        }
-        throw new IllegalArgumentException("unknown job type: " + job + job);
     }
 
     private void run(StoredClusterState state, JobType kind)
@@ -198,7 +179,7 @@ final class JobDispatcher implements AutoCloseable {
                 return;
             }
             try {
-                automation.runIfDue(cluster, kind);
+                automation.jobs().runIfDue(cluster, kind);
             } finally {
                 permits.release();
             }
@@ -207,6 +188,6 @@ final class JobDispatcher implements AutoCloseable {
 
     @Override
     public void close() {
-        scheduler().close();
+        scheduler.close();
     }
 }

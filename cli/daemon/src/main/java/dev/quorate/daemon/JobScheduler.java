@@ -1,5 +1,7 @@
 package dev.quorate.daemon;
 
+import dev.quorate.backup.schedule.JobType;
+
 import org.quartz.DisallowConcurrentExecution;
 import org.quartz.Job;
 import org.quartz.JobBuilder;
@@ -42,7 +44,7 @@ final class JobScheduler implements AutoCloseable {
     /// Runs when a timer fires.
     @FunctionalInterface
     interface Callback {
-        void fire(String cluster, String job) throws InterruptedException;
+        void fire(String cluster, JobType job) throws InterruptedException;
     }
 
     static JobScheduler start(Callback callback) {
@@ -86,7 +88,7 @@ final class JobScheduler implements AutoCloseable {
         running.add(self);
         try {
             if (!closed) {
-                callback.fire(key.getGroup(), key.getName());
+                callback.fire(key.getGroup(), JobType.valueOf(key.getName()));
             }
         } catch (InterruptedException _) {
             // The thread belongs to Quartz, which ignores the interrupt flag.
@@ -98,12 +100,12 @@ final class JobScheduler implements AutoCloseable {
     }
 
     /// Sets the timer of a job, replacing any earlier timer.
-    void set(String cluster, String job, Instant at) {
-        var key = JobKey.jobKey(job, cluster);
+    void set(String cluster, JobType job, Instant at) {
+        var key = JobKey.jobKey(job.name(), cluster);
         var detail = JobBuilder.newJob(SerialJob.class).withIdentity(key).build();
         var trigger =
                 TriggerBuilder.newTrigger()
-                        .withIdentity(job, cluster)
+                        .withIdentity(job.name(), cluster)
                         .forJob(key)
                         .startAt(Date.from(at))
                         .build();
@@ -111,15 +113,14 @@ final class JobScheduler implements AutoCloseable {
             scheduler.scheduleJob(detail, Set.of(trigger), true);
         } catch (SchedulerException e) {
             if (!closed) {
-                throw new IllegalStateException(
-                        "cannot schedule %s".formatted(key).formatted(key), e);
+                throw new IllegalStateException("cannot schedule %s".formatted(key), e);
             }
         }
     }
 
-    void cancel(String cluster, String job) {
+    void cancel(String cluster, JobType job) {
         try {
-            scheduler.deleteJob(JobKey.jobKey(job, cluster));
+            scheduler.deleteJob(JobKey.jobKey(job.name(), cluster));
         } catch (SchedulerException e) {
             if (!closed) {
                 throw new IllegalStateException("cannot cancel a scheduled job", e);

@@ -2,7 +2,7 @@ package dev.quorate.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.jobs.Jobs;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -84,9 +84,9 @@ class DaemonTest {
         return new Daemon(
                 state,
                 version -> {
-                    throw new IOException("this test does not need etcd " + version + version);
+                    throw new IOException("this test does not need etcd " + version);
                 },
-                new DaemonJobs(Map.of(), _ -> {}, _ -> {}, _ -> "revision 4 is restorable", "1"),
+                new Jobs(state, InstantSource.system(), Map.of()),
                 new Metrics("1", InstantSource.system()),
                 HttpListenerTest.listener(state.root(), new ListenAddress.Off()),
                 InstantSource.system());

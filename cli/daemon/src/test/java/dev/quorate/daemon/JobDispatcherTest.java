@@ -1,7 +1,7 @@
 package dev.quorate.daemon;
 
 import dev.quorate.app.automation.AutomationService;
-import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.jobs.Jobs;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.JobType;
@@ -56,9 +56,8 @@ class JobDispatcherTest {
     }
 
     private JobDispatcher dispatcher(Job snapshot, InstantSource clock) {
-        var jobs =
-                new DaemonJobs(Map.of(JobType.SNAPSHOT, snapshot), _ -> {}, _ -> {}, _ -> "", "1");
-        return JobDispatcher.start(
+        var jobs = new Jobs(home, clock, Map.of(JobType.SNAPSHOT, snapshot));
+        return new JobDispatcher(
                 new AutomationService(home, _ -> new LostClusterTest.ActiveDaemon(), jobs, clock));
     }
 

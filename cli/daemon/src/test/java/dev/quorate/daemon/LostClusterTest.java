@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.jobs.Jobs;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.format.LineageId;
@@ -49,7 +49,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 class LostClusterTest {
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     private static final InstantSource CLOCK = InstantSource.system();
-    private static final DaemonJobs JOBS = new DaemonJobs(Map.of(), _ -> {}, _ -> {}, _ -> "", "1");
 
     @TempDir private Path root;
     private StateDirectory home;
@@ -81,7 +80,7 @@ class LostClusterTest {
 
     private ArchiveLoop archiveLoop(ClusterReconciler.Supervisor watch) {
         return new ArchiveLoop(
-                new AutomationService(home, _ -> watch, JOBS, CLOCK),
+                new AutomationService(home, _ -> watch, new Jobs(home, CLOCK, Map.of()), CLOCK),
                 cluster.state(),
                 ChangeListener.NONE);
     }
@@ -225,7 +224,7 @@ class LostClusterTest {
         whileADaemonRuns(() -> DaemonTest.await(() -> decision("QUORUM_LOST").isPresent()));
 
         assertThat(decision("QUORUM_LOST").orElseThrow().text())
-                .endsWith("; revision 4 is restorable");
+                .endsWith("; no backup is recorded in the state directory");
     }
 
     private Optional<ReconcileStatus> decision(String code) throws IOException {

@@ -63,7 +63,7 @@ public final class DaemonRunCommand extends BaseCommand {
                 new Daemon(
                         home,
                         binaries,
-                        services().jobs(binaries, identities).forDaemon(),
+                        services().jobs(binaries, identities),
                         metrics,
                         HttpListener.of(
                                 app(), metrics, identities, loaded.listen(), loaded.certificate()),

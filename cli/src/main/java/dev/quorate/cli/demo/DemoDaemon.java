@@ -37,7 +37,7 @@ final class DemoDaemon implements AutoCloseable {
                 new Daemon(
                         app.stateDirectory(),
                         binaries,
-                        new Services(app).jobs(binaries, AgeIdentities.NONE).forDaemon(),
+                        new Services(app).jobs(binaries, AgeIdentities.NONE),
                         metrics,
                         HttpListener.of(app, metrics, AgeIdentities.NONE, listen, Optional.empty()),
                         app.clock());

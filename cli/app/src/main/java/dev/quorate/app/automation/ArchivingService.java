@@ -1,6 +1,7 @@
 package dev.quorate.app.automation;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.BuildVersion;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ChangeListener;
@@ -93,7 +94,7 @@ public record ArchivingService(
                     new Context(
                             store.store(),
                             store.address(),
-                            automation.jobs().toolVersion(),
+                            BuildVersion.read(),
                             ClusterReconciler.USER,
                             gate(),
                             automation.clock());
@@ -170,7 +171,7 @@ public record ArchivingService(
     /// Refreshes the repository summary in the state directory. Failures are only logged.
     public void scanRepository(Cluster cluster) throws InterruptedException {
         try {
-            automation.jobs().scanner().scan(cluster);
+            automation.jobs().scan(cluster);
         } catch (OperatorException | IOException e) {
             LOG.atDebug().log("cannot scan the repository of {}", state.name(), e);
         }

@@ -8,13 +8,10 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.activity.BackupResultRecorder;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.EscrowService;
-import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.certs.AutomaticRenewal;
+import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.status.DataComparison;
-import dev.quorate.backup.schedule.JobRun;
-import dev.quorate.backup.schedule.JobType;
-import dev.quorate.backup.schedule.Schedule;
-import dev.quorate.backup.schedule.ScheduleRecords;
-import dev.quorate.backup.schedule.ScheduleRunner;
+import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
@@ -46,7 +43,7 @@ import java.util.stream.Stream;
 public record AutomationService(
         StateDirectory directory,
         Function<String, ClusterReconciler.Supervisor> watches,
-        DaemonJobs jobs,
+        Jobs jobs,
         InstantSource clock) {
     private static final Logger LOG = LoggerFactory.getLogger(AutomationService.class);
     private static final Duration COMPARISON_INTERVAL = Duration.ofHours(1);
@@ -104,7 +101,7 @@ public record AutomationService(
             ClusterReconciler.Binaries binaries)
             throws IOException {
         var cluster = open(state);
-        var supervisor = new ClusterWatch(watch(state), jobs, cluster, listener);
+        var supervisor = new ClusterWatch(watch(state), clock, cluster, listener);
         return new ReconcileSession(
                 cluster.isExternal()
                         ? new ExternalMonitor(directory, cluster, supervisor, clock)
@@ -113,7 +110,7 @@ public record AutomationService(
 
     private record ClusterWatch(
             ClusterReconciler.Supervisor daemon,
-            DaemonJobs jobs,
+            InstantSource clock,
             Cluster cluster,
             ReconcileListener listener)
             implements ClusterReconciler.Supervisor {
@@ -134,46 +131,7 @@ public record AutomationService(
 
         @Override
         public String recoveryPoint() throws IOException {
-            return jobs.restorable().of(cluster);
-        }
-    }
-
-    /// Returns a job's schedule, or empty if the job is not to run for this cluster.
-    public Optional<Schedule> schedule(StoredClusterState state, JobType type) throws IOException {
-        if (!jobs.jobs().containsKey(type) || state.record().state() != State.ACTIVE) {
-            return Optional.empty();
-        }
-        try (var cluster = open(state)) {
-            return new ScheduleRecords(state).schedule(type, cluster.spec());
-        }
-    }
-
-    /// Runs a job if it is due, logs the result and rescans the repository.
-    public void runIfDue(Cluster cluster, JobType type) throws IOException, InterruptedException {
-        var job = jobs.jobs().get(type);
-        if (job == null) {
-            return;
-        }
-        var due = new ScheduleRunner(cluster, type, job, ClusterReconciler.USER, clock).runIfDue();
-        if (due.isEmpty()) {
-            return;
-        }
-        var run = due.get();
-        var succeeded = run.result().equals(JobRun.SUCCEEDED);
-        (succeeded ? LOG.atInfo() : LOG.atWarn())
-                .addKeyValue("cluster", cluster.name())
-                .addKeyValue("job", run.kind())
-                .addKeyValue("scheduled", run.slot())
-                .addKeyValue("reason", run.reason())
-                .log("job {}: {}", run.result(), run.message());
-        if (succeeded || run.result().equals(JobRun.WARNING)) {
-            try {
-                jobs.scanner().scan(cluster);
-            } catch (OperatorException | IOException e) {
-                LOG.atWarn()
-                        .addKeyValue("cluster", cluster.name())
-                        .log("cannot scan the repository: {}", e.getMessage());
-            }
+            return RecoveryStatus.of(cluster, clock).restorable();
         }
     }
 
@@ -185,7 +143,7 @@ public record AutomationService(
                     && !cluster.isExternal()
                     && state.suspensions().pause().isEmpty()) {
                 watch(state).check();
-                jobs.renewer().renew(cluster);
+                new AutomaticRenewal(clock).renew(cluster);
             }
         } catch (OperatorException e) {
             if (e.failure() != Failure.BUSY && stateAvailable()) {
@@ -270,7 +228,7 @@ public record AutomationService(
                     && (Duration.between(last.get().at(), clock.instant()).abs().toHours() > 0
                             || (last.get().loss().isEmpty()
                                     && last.get().newestChanged(store.store())))) {
-                jobs.scanner().scan(cluster);
+                jobs.scan(cluster);
             }
         } catch (IOException | RuntimeException e) {
             LOG.atDebug().log("cannot check the backup store of {}", state.name(), e);
@@ -283,7 +241,7 @@ public record AutomationService(
                 state,
                 () -> {
                     try (var cluster = open(state)) {
-                        jobs.scanner().scan(cluster);
+                        jobs.scan(cluster);
                     }
                 },
                 clock);

@@ -15,11 +15,12 @@ import java.util.stream.Collectors;
 
 /// Renews due certificates for the daemon. Takes the lock for one member at a time, so that an
 /// operator's command waits for at most one renewal.
-public record AutomaticRenewal(InstantSource clock) implements CertificateRenewer {
+public record AutomaticRenewal(InstantSource clock) {
     private static final Logger LOG = LoggerFactory.getLogger(AutomaticRenewal.class);
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    @Override
+    /// @throws OperatorException if a member does not serve its new certificate, or another
+    ///   operation holds the lock
     public void renew(Cluster cluster) throws IOException, InterruptedException {
         var endpoints = endpoints(cluster);
         var plan = RenewalPlan.of(cluster, clock.instant(), endpoints, false, true);

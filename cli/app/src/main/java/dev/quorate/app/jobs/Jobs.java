@@ -1,134 +1,104 @@
 package dev.quorate.app.jobs;
 
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
-import dev.quorate.app.BuildVersion;
-import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.inventory.InventoryService;
-import dev.quorate.app.status.RecoveryStatus;
-import dev.quorate.backup.capture.SnapshotBackup;
-import dev.quorate.backup.capture.SnapshotBackup.Result;
-import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.schedule.Job;
-import dev.quorate.backup.schedule.Job.Outcome;
-import dev.quorate.backup.schedule.Job.Task;
+import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.schedule.Schedule;
+import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.backup.schedule.ScheduleRunner;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Comparator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 
-/// Provides the scheduled jobs to the daemon and to `backup schedule run`.
+/// Runs the scheduled jobs for the daemon and for `backup schedule run`.
 public final class Jobs {
-    private final DrillJob drill;
+    private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
+
     private final StateDirectory stateDirectory;
     private final InstantSource clock;
+    private final Map<JobType, Job> byType;
 
     /// Limits concurrent scans. The daemon scans all clusters at startup, and each catalog takes
     /// memory.
     private final Semaphore scans = new Semaphore(4);
 
-    /// @param drill the only job that receives age identities
-    public Jobs(StateDirectory stateDirectory, InstantSource clock, DrillJob drill) {
+    public Jobs(StateDirectory stateDirectory, InstantSource clock, Map<JobType, Job> byType) {
         this.stateDirectory = stateDirectory;
         this.clock = clock;
-        this.drill = drill;
+        this.byType = Map.copyOf(byType);
     }
 
-    public DaemonJobs forDaemon() throws IOException {
-        return new DaemonJobs(
-                byType(),
-                this::scan,
-                new AutomaticRenewal(clock),
-                cluster -> RecoveryStatus.of(cluster, clock).restorable(),
-                BuildVersion.read());
+    /// @param drill the only job that receives age identities
+    public static Jobs all(StateDirectory stateDirectory, InstantSource clock, DrillJob drill) {
+        return new Jobs(
+                stateDirectory,
+                clock,
+                Map.of(
+                        JobType.SNAPSHOT,
+                        new SnapshotJob(stateDirectory, clock),
+                        JobType.RETENTION,
+                        new PruneJob(stateDirectory, clock),
+                        JobType.VERIFICATION,
+                        new VerificationJob(stateDirectory, clock),
+                        JobType.DEFRAG,
+                        new DefragJob(clock),
+                        JobType.DRILL,
+                        drill));
     }
 
-    public Map<JobType, Job> byType() {
-        return Map.of(
-                JobType.SNAPSHOT,
-                this::snapshot,
-                JobType.RETENTION,
-                new PruneJob(stateDirectory, clock),
-                JobType.VERIFICATION,
-                new VerificationJob(stateDirectory, clock),
-                JobType.DEFRAG,
-                new DefragJob(clock),
-                JobType.DRILL,
-                drill);
+    ScheduleRunner runner(Cluster cluster, JobType type, String user) {
+        return new ScheduleRunner(
+                cluster, type, Objects.requireNonNull(byType.get(type)), user, clock);
     }
 
-    private Outcome snapshot(Task task) throws IOException, InterruptedException {
-        var cluster = task.cluster();
-        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
-            var finished =
-                    task.interruptedAt().isPresent()
-                            ? takenSince(opened, cluster, task.interruptedAt().get())
-                            : Optional.<Backup>empty();
-            if (finished.isPresent()) {
-                return Outcome.succeeded(
-                        "backup %s was completed by the interrupted run"
-                                .formatted(finished.get().id()));
+    /// Returns a job's schedule, or empty if the job is not to run for this cluster.
+    public Optional<Schedule> schedule(StoredClusterState state, JobType type) throws IOException {
+        if (!byType.containsKey(type) || state.record().state() != State.ACTIVE) {
+            return Optional.empty();
+        }
+        try (var cluster = Cluster.open(stateDirectory, state, clock)) {
+            return new ScheduleRecords(state).schedule(type, cluster.spec());
+        }
+    }
+
+    /// Runs a job for the daemon if it is due, logs the result and rescans the repository.
+    public void runIfDue(Cluster cluster, JobType type) throws IOException, InterruptedException {
+        var due = runner(cluster, type, ClusterReconciler.USER).runIfDue();
+        if (due.isEmpty()) {
+            return;
+        }
+        var run = due.get();
+        var succeeded = run.result().equals(JobRun.SUCCEEDED);
+        (succeeded ? LOG.atInfo() : LOG.atWarn())
+                .addKeyValue("cluster", cluster.name())
+                .addKeyValue("job", run.kind())
+                .addKeyValue("scheduled", run.slot())
+                .addKeyValue("reason", run.reason())
+                .log("job {}: {}", run.result(), run.message());
+        if (succeeded || run.result().equals(JobRun.WARNING)) {
+            try {
+                scan(cluster);
+            } catch (OperatorException | IOException e) {
+                LOG.atWarn()
+                        .addKeyValue("cluster", cluster.name())
+                        .log("cannot scan the repository: {}", e.getMessage());
             }
-            task.begin().begin();
-            var captured =
-                    new SnapshotBackup(
-                                    cluster,
-                                    opened.repository(),
-                                    BuildVersion.read(),
-                                    clock,
-                                    TransferListener.none())
-                            .run(task.lock(), opened.address());
-            return outcome(captured);
         }
-    }
-
-    /// Converts a backup into a job result. A member with corrupt data is a warning, because
-    /// nothing else detects it. An unresponsive member is already reported elsewhere.
-    static Outcome outcome(Result captured) {
-        var manifest = captured.manifest();
-        if (manifest.suspect()) {
-            return Outcome.warning(
-                    "backup %s is suspect: %s"
-                            .formatted(manifest.id(), manifest.suspicions().getFirst()),
-                    "quorate backup show %s -c %s".formatted(manifest.id(), manifest.cluster()));
-        }
-        var damaged = captured.corruptSource();
-        if (damaged.isPresent()) {
-            return Outcome.warning(
-                    "backup %s was created, but %s"
-                            .formatted(manifest.id(), damaged.get().problem()),
-                    damaged.get().remedy());
-        }
-        return Outcome.succeeded(
-                "backup %s, revision %d, %s stored%s"
-                        .formatted(
-                                manifest.id(),
-                                manifest.revision(),
-                                Text.size(manifest.stored().bytes()),
-                                captured.warnings().stream()
-                                        .map("; warning: "::concat)
-                                        .collect(Collectors.joining())));
-    }
-
-    /// Returns the backup that an interrupted attempt had already completed, if any.
-    private static Optional<Backup> takenSince(ClusterStore opened, Cluster cluster, Instant since)
-            throws IOException {
-        var key = cluster.pki().signer().verifyingKey();
-        return opened.repository().catalog().backups().stream()
-                .filter(backup ->
-                        backup.selectable(key) && !backup.manifest().takenAt().isBefore(since))
-                .max(Comparator.comparing(Backup::id));
     }
 
     /// See [InventoryService#scan].

@@ -12,7 +12,6 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.SchedulePause;
 import dev.quorate.backup.schedule.ScheduleRecords;
-import dev.quorate.backup.schedule.ScheduleRunner;
 import dev.quorate.manager.control.Cluster;
 
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,6 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 
 /// Lists, pauses, resumes and runs the scheduled jobs of a cluster. No daemon is required.
@@ -143,10 +141,7 @@ public record ScheduleService(AppContext app, JobSource jobs) {
         try (var cluster = app.open(clusterName)) {
             var type = find(cluster, name).kind();
             var jobs = this.jobs.create(progress);
-            var job = Objects.requireNonNull(jobs.byType().get(type));
-            var run =
-                    new ScheduleRunner(cluster, type, job, caller.user(), app.clock())
-                            .runNow(lockTimeout);
+            var run = jobs.runner(cluster, type, caller.user()).runNow(lockTimeout);
             try {
                 jobs.scan(cluster);
             } catch (OperatorException | IOException e) {

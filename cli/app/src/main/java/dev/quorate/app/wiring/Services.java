@@ -116,7 +116,7 @@ public record Services(AppContext app) {
 
     public Jobs jobs(ClusterReconciler.Binaries binaries, AgeIdentities identities)
             throws IOException {
-        return new Jobs(
+        return Jobs.all(
                 app.stateDirectory(),
                 app.clock(),
                 new DrillJob(app, this::drills, binaries, identities));

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tests the results of scheduled snapshots, whose warnings no user sees on a terminal.
-class JobsTest {
+class SnapshotJobTest {
     private static Result skippingMember(String why, Optional<OperatorException> damaged) {
         return new Result(DrillServiceTest.BASE, Optional.empty(), List.of(why), damaged);
     }
@@ -26,7 +26,7 @@ class JobsTest {
                         "It was not stored.",
                         "quorate member replace dev-2 -c dev");
 
-        var outcome = Jobs.outcome(skippingMember(corrupt.problem(), Optional.of(corrupt)));
+        var outcome = SnapshotJob.outcome(skippingMember(corrupt.problem(), Optional.of(corrupt)));
 
         assertThat(outcome.succeeded()).isFalse();
         assertThat(outcome.message())
@@ -39,7 +39,8 @@ class JobsTest {
     @Test
     void succeedsWhenOneMemberDidNotRespond() {
         var outcome =
-                Jobs.outcome(skippingMember("dev-2 gave no snapshot: DEADLINE", Optional.empty()));
+                SnapshotJob.outcome(
+                        skippingMember("dev-2 gave no snapshot: DEADLINE", Optional.empty()));
 
         assertThat(outcome.succeeded()).isTrue();
         assertThat(outcome.message()).endsWith("; warning: dev-2 gave no snapshot: DEADLINE");
