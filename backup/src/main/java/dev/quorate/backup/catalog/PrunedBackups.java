@@ -29,8 +29,7 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
     private static final PrunedBackups NONE = new PrunedBackups(Instant.EPOCH, 0, Set.of());
 
     /// @param kept backup IDs, separated by spaces
-    private record Stored(
-            int format, LineageId lineage, Instant takenAt, long revision, String kept) {}
+    record Stored(int format, LineageId lineage, Instant takenAt, long revision, String kept) {}
 
     public boolean contains(BackupId id) {
         return covers(id) && !kept.contains(id);
