@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.VerificationEvidence;
+import dev.quorate.backup.format.RecordBinding;
 import dev.quorate.backup.format.SignatureStatus;
 
 import java.time.Instant;
@@ -94,7 +94,7 @@ public record BackupInfo(
                 new Verification(
                         backup.level().text(),
                         backup.verifiedAt(backup.level()),
-                        backup.evidence().map(VerificationEvidence::fields)),
+                        backup.evidence().map(RecordBinding::fields)),
                 backup.held(),
                 backup.lineage().imported(),
                 scope.address() + "/" + scope.repository().location(manifest),
