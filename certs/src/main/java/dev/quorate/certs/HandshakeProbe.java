@@ -1,5 +1,6 @@
 package dev.quorate.certs;
 
+import dev.quorate.Deadline;
 import dev.quorate.Text;
 
 import java.io.IOException;
@@ -49,7 +50,7 @@ public final class HandshakeProbe {
     /// @param deadline the total timeout, including name resolution; positive
     public HandshakeResult probe(String host, int port, Duration deadline)
             throws InterruptedException {
-        long end = System.nanoTime() + deadline.toNanos();
+        var end = Deadline.after(deadline);
         // In TLS 1.2 the server checks the client certificate during the handshake, but in 1.3 only
         // afterwards. Use 1.3 only if the server rejects 1.2.
         var result = probe(host, port, Tls.Version.V1_2, end);
@@ -61,7 +62,7 @@ public final class HandshakeProbe {
                 : result;
     }
 
-    private HandshakeResult probe(String host, int port, Tls.Version version, long endNanos)
+    private HandshakeResult probe(String host, int port, Tls.Version version, Deadline end)
             throws InterruptedException {
         var socket = new Socket(Proxy.NO_PROXY);
         var attempt =
@@ -71,7 +72,7 @@ public final class HandshakeProbe {
         // handshake that trickles in. Closing the socket aborts the handshake.
         Thread.ofVirtual().name("handshake-" + Text.hostPort(host, port)).start(attempt);
         try {
-            return attempt.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+            return attempt.get(end.remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             return new HandshakeResult.TimedOut(Duration.ZERO);
         } catch (ExecutionException e) {

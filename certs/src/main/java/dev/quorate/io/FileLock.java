@@ -1,6 +1,6 @@
 package dev.quorate.io;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -81,13 +81,13 @@ public final class FileLock implements AutoCloseable {
 
     /// Returns whether it had to wait.
     private static boolean await(
-            Await.Condition acquired, Path file, Duration timeout, Runnable whenBusy)
+            Deadline.Condition acquired, Path file, Duration timeout, Runnable whenBusy)
             throws IOException, InterruptedException {
         if (acquired.holds()) {
             return false;
         }
         whenBusy.run();
-        if (Await.until(timeout, acquired)) {
+        if (Deadline.after(timeout).await(acquired)) {
             return true;
         }
         throw ErrorCode.BUSY.error(

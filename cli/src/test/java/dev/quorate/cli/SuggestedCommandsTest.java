@@ -64,7 +64,8 @@ class SuggestedCommandsTest {
                     "restore %s -c %s %s --as %s %s",
                     "restore %s -c %s --latest --as %s -f %s");
 
-    private static final List<String> MODULES = List.of("certs", "etcd-manager", "backup", "restore", "cli/app", "cli/daemon", "cli");
+    private static final List<String> MODULES =
+            List.of("certs", "etcd-manager", "backup", "restore", "cli/app", "cli/daemon", "cli");
 
     @TempDir Path directory;
 

@@ -127,6 +127,7 @@ final class ArchitectureRules {
                         .and()
                         .resideOutsideOfPackages("dev.quorate.cli.demo", "dev.quorate.cli.startup")
                         .should(new ChangeAnalysis()));
+        rules.put("waits use Deadline", waitsUseDeadline());
         rules.put("plan uses only spec and values of observe", planUsesOnlyValues());
         rules.put("pure code uses no I/O, threads or libraries", pureUsesNoIo());
         rules.put("pure code uses no clock or random numbers", pureIsDeterministic());
@@ -235,6 +236,24 @@ final class ArchitectureRules {
                                                         "java\\.lang\\.System\\.(in|out|err|console|exit)|java\\.io\\.Console\\..*")));
     }
 
+    /// `FsyncLatency` and `Workload` measure latency, and `Workload` also paces its requests.
+    private static ArchRule waitsUseDeadline() {
+        return noClasses()
+                .that()
+                .haveNameNotMatching(
+                        "dev\\.quorate\\.(Deadline|MonotonicClock|app\\..*\\.(FsyncLatency|Workload))(\\$.*)?")
+                .should()
+                .accessTargetWhere(
+                        DescribedPredicate.describe(
+                                "reads System.nanoTime, parks or sleeps",
+                                access ->
+                                        (access.getTargetOwner().getSimpleName()
+                                                        + "."
+                                                        + access.getName())
+                                                .matches(
+                                                        "System\\.nanoTime|LockSupport\\.park.*|TimeUnit\\.sleep")));
+    }
+
     private static ArchRule planUsesOnlyValues() {
         return classes()
                 .that()
@@ -274,7 +293,7 @@ final class ArchitectureRules {
                                 "dev.quorate.io..")
                         .or(
                                 nameMatching(
-                                        "java\\.lang\\.(Thread|Process|Runtime).*|dev\\.quorate\\.Await"))
+                                        "java\\.lang\\.(Thread|Process|Runtime).*|dev\\.quorate\\.(Deadline|Stopwatch|MonotonicClock)"))
                         .and(
                                 DescribedPredicate.not(
                                         nameMatching(

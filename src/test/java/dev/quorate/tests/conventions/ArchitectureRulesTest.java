@@ -146,6 +146,21 @@ class ArchitectureRulesTest {
                             "dev.quorate.restore.RestoreHelper",
                             "class RestoreHelper {}"),
                     planted(
+                            "waits use Deadline",
+                            "dev.quorate.restore.Timer",
+                            "class Timer { java.util.function.LongSupplier now = System::nanoTime;"
+                                    + " }"),
+                    planted(
+                            "waits use Deadline",
+                            "dev.quorate.restore.Parker",
+                            "class Parker { void go() {"
+                                    + " java.util.concurrent.locks.LockSupport.parkNanos(1); } }"),
+                    planted(
+                            "waits use Deadline",
+                            "dev.quorate.restore.Poller",
+                            "class Poller { void go() throws Exception {"
+                                    + " java.util.concurrent.TimeUnit.SECONDS.sleep(1); } }"),
+                    planted(
                             "nothing sleeps",
                             "dev.quorate.restore.Sleeper",
                             "class Sleeper { void nap() throws Exception { Thread.sleep(1); } }"),

@@ -22,7 +22,12 @@ final class Repository {
                     "\\.backup",
                     "restore",
                     "\\.restore",
-                    "cli/app", "\\.app", "cli/daemon", "\\.(web|daemon)", "cli", "\\.cli");
+                    "cli/app",
+                    "\\.app",
+                    "cli/daemon",
+                    "\\.(web|daemon)",
+                    "cli",
+                    "\\.cli");
 
     private static final String TESTS = "src/test";
 

@@ -1,5 +1,7 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Backoff;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -192,7 +194,7 @@ public final class Archiver {
             if (endpoint.isPresent()) {
                 return endpoint.get();
             }
-            SegmentUploader.pause(setup.settings().retryDelay());
+            Deadline.pause(setup.settings().retryDelay());
         }
     }
 
@@ -424,7 +426,7 @@ public final class Archiver {
     ///
     /// @return empty if the archiver was stopped first
     private <T> Optional<T> retry(Attempt<T> attempt) throws InterruptedException {
-        var pause = setup.settings().retryDelay();
+        var backoff = new Backoff(setup.settings().retryDelay(), PAUSE_MAX);
         var overdue = setup.clock().instant().plus(LOCK_WAIT_MAX);
         while (!stopping()) {
             progress.throwFailure();
@@ -441,8 +443,7 @@ public final class Archiver {
             } catch (IOException trouble) {
                 progress.problem(String.valueOf(trouble.getMessage()));
             }
-            stop.await(pause.toMillis(), TimeUnit.MILLISECONDS);
-            pause = SegmentUploader.min(pause.multipliedBy(2), PAUSE_MAX);
+            stop.await(backoff.next().toMillis(), TimeUnit.MILLISECONDS);
         }
         return Optional.empty();
     }

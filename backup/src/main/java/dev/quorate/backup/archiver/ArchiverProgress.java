@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Stopwatch;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
@@ -52,7 +53,7 @@ final class ArchiverProgress {
     private long archivedRevision;
     private long clusterRevision;
     private long connections;
-    private long polledNanos = System.nanoTime();
+    private Stopwatch sincePoll = Stopwatch.start();
     private Optional<Long> compactRevision = Optional.empty();
     private long forks;
     private Uploads uploads = Uploads.NONE;
@@ -199,16 +200,16 @@ final class ArchiverProgress {
     }
 
     synchronized void polled(RevisionTimestamps.Observation poll) {
-        polledNanos = System.nanoTime();
+        sincePoll = Stopwatch.start();
         clusterRevision = poll.revision();
         changeTimes.add(poll);
         storeTimes.add(poll);
         currentAsOf = storeTimes.before(archivedRevision + 1).or(() -> currentAsOf);
     }
 
-    /// Returns the [System#nanoTime] of the last successful linearizable read.
-    synchronized long polledNanos() {
-        return polledNanos;
+    /// Returns the time since the last successful linearizable read.
+    synchronized Stopwatch sincePoll() {
+        return sincePoll;
     }
 
     synchronized long clusterRevision() {

@@ -1,6 +1,8 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.manager.etcd.Endpoint;
@@ -39,8 +41,8 @@ final class ClusterSampler {
     private final ArchiverProgress progress;
     private final InstantSource clock;
 
-    private long authNanos = System.nanoTime() - AUTH_EVERY.toNanos();
-    private long sampleNanos = System.nanoTime();
+    private Deadline authDue = Deadline.EXPIRED;
+    private Stopwatch sinceSample = Stopwatch.start();
 
     ClusterSampler(
             WatchClient changes,
@@ -70,8 +72,8 @@ final class ClusterSampler {
     /// database.
     void runForSamples() throws InterruptedException {
         repeat(_ -> {
-            if (due(sampleNanos, settings.sampleEvery())) {
-                sampleNanos = System.nanoTime();
+            if (sinceSample.reached(settings.sampleEvery())) {
+                sinceSample = Stopwatch.start();
                 sample(progress.lineage().orElseThrow());
             }
         });
@@ -88,8 +90,8 @@ final class ClusterSampler {
     /// the archive is.
     void runForUsers() throws InterruptedException {
         repeat(endpoint -> {
-            if (due(authNanos, AUTH_EVERY)) {
-                authNanos = System.nanoTime();
+            if (authDue.expired()) {
+                authDue = Deadline.after(AUTH_EVERY);
                 try {
                     pendingBase.take();
                 } catch (IOException | OperatorException failed) {
@@ -106,7 +108,7 @@ final class ClusterSampler {
 
     private void repeat(Poll poll) throws InterruptedException {
         while (true) {
-            SegmentUploader.pause(settings.pollEvery());
+            Deadline.pause(settings.pollEvery());
             var endpoint = progress.endpoint();
             if (endpoint.isPresent()) {
                 try {
@@ -116,10 +118,6 @@ final class ClusterSampler {
                 }
             }
         }
-    }
-
-    private static boolean due(long sinceNanos, Duration every) {
-        return System.nanoTime() - sinceNanos >= every.toNanos();
     }
 
     /// A linearizable read that starts after a revision was received returns at least that

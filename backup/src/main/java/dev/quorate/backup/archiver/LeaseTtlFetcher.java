@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Deadline;
 import dev.quorate.backup.log.segment.LeaseGrant;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
@@ -69,7 +70,7 @@ final class LeaseTtlFetcher {
     /// The last reported TTL of each live lease, in seconds.
     private final Map<Long, Long> liveTtls = new HashMap<>();
 
-    private long listedNanos;
+    private Deadline listDue = Deadline.EXPIRED;
 
     private enum Answer {
         CURRENT,
@@ -80,7 +81,6 @@ final class LeaseTtlFetcher {
         this.changes = changes;
         this.clock = clock;
         this.settings = settings;
-        this.listedNanos = System.nanoTime() - settings.listEvery().toNanos();
     }
 
     /// Records that an event refers to a lease. Must be called from a single thread.
@@ -100,9 +100,9 @@ final class LeaseTtlFetcher {
     /// slower results are returned by a later call.
     List<LeaseGrant> take(Duration wait) throws InterruptedException {
         var grants = new ArrayList<LeaseGrant>();
-        long until = System.nanoTime() + wait.toNanos();
+        var deadline = Deadline.after(wait);
         while (open.get() > 0) {
-            var grant = answered.poll(until - System.nanoTime(), TimeUnit.NANOSECONDS);
+            var grant = answered.poll(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
             if (grant == null) {
                 break;
             }
@@ -117,10 +117,9 @@ final class LeaseTtlFetcher {
     void run(Connection connection) throws InterruptedException {
         while (true) {
             // An idle cluster produces no segments, so nothing drains the results.
-            if (found.size() < LISTED_MAX
-                    && System.nanoTime() - listedNanos >= settings.listEvery().toNanos()) {
+            if (found.size() < LISTED_MAX && listDue.expired()) {
                 list(connection.endpoint());
-                listedNanos = System.nanoTime();
+                listDue = Deadline.after(settings.listEvery());
             }
             var named = pending.poll(listed.isEmpty() ? POLL.toMillis() : 0, TimeUnit.MILLISECONDS);
             if (named != null) {

@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.ChangeLog;
@@ -38,15 +39,14 @@ public final class MergedSegmentCleaner {
     /// Runs until interrupted.
     void run() throws InterruptedException {
         // Add jitter: the daemon starts all clusters at once, and each catalog needs memory.
-        SegmentUploader.pause(
-                EVERY.multipliedBy(ThreadLocalRandom.current().nextInt(100)).dividedBy(100));
+        Deadline.pause(EVERY.multipliedBy(ThreadLocalRandom.current().nextInt(100)).dividedBy(100));
         while (true) {
             try {
                 cleanUp();
             } catch (OperatorException | IOException refused) {
                 LOG.atDebug().setCause(refused).log("cannot delete the parts of merged segments");
             }
-            SegmentUploader.pause(EVERY);
+            Deadline.pause(EVERY);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
@@ -55,7 +56,7 @@ final class ResumePointResolver {
     private final ArchiverProgress progress;
     private final SpoolRecovery recovery;
     private final PendingBaseSnapshot pendingSnapshot;
-    private final long begunNanos = System.nanoTime();
+    private final Deadline skipUnreadable = Deadline.after(UNREAD_MAX);
 
     /// The revision of the last base snapshot that this archiver took, or 0.
     private long lastBaseRevision;
@@ -72,7 +73,7 @@ final class ResumePointResolver {
     ChainStart resume() throws IOException, InterruptedException {
         setup.repository().requireOwner(setup.uid(), setup.key().verifyingKey());
         var lineage = lineage();
-        var failIfUnreadable = System.nanoTime() - begunNanos < UNREAD_MAX.toNanos();
+        var failIfUnreadable = !skipUnreadable.expired();
         var newest = setup.log().newest(lineage, failIfUnreadable);
         var pending = pendingSnapshot(lineage);
         progress.pendingBase(

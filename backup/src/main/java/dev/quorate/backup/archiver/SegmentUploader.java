@@ -1,5 +1,7 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Backoff;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.log.ChangeLog;
@@ -11,7 +13,6 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 
 /// Uploads spooled segments in order, retrying indefinitely.
 final class SegmentUploader {
@@ -34,13 +35,12 @@ final class SegmentUploader {
 
     /// Runs until interrupted.
     void run() throws InterruptedException {
-        var backoff = BACKOFF_MIN;
+        var backoff = new Backoff(BACKOFF_MIN, BACKOFF_MAX);
         while (true) {
             if (next(POLL)) {
-                backoff = BACKOFF_MIN;
+                backoff.reset();
             } else {
-                pause(backoff);
-                backoff = min(backoff.multipliedBy(2), BACKOFF_MAX);
+                Deadline.pause(backoff.next());
             }
         }
     }
@@ -85,16 +85,5 @@ final class SegmentUploader {
             spool.published(next);
         }
         spool.remove(next);
-    }
-
-    static void pause(Duration duration) throws InterruptedException {
-        LockSupport.parkNanos(duration.toNanos());
-        if (Thread.interrupted()) {
-            throw new InterruptedException();
-        }
-    }
-
-    static Duration min(Duration one, Duration other) {
-        return one.compareTo(other) < 0 ? one : other;
     }
 }

@@ -1,5 +1,8 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Backoff;
+import dev.quorate.Deadline;
+import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.backup.archiver.WatchOutcome.Compacted;
 import dev.quorate.backup.archiver.WatchOutcome.Lost;
@@ -75,9 +78,9 @@ final class WatchConsumer {
     private Optional<RevisionCheck> check = Optional.empty();
     private boolean checkHasEvents;
     private int openEvents;
-    private long oldestNanos;
-    private long heardNanos;
-    private Duration silenceMax = SILENCE_MIN;
+    private Deadline flushDue = Deadline.EXPIRED;
+    private Stopwatch sinceHeard = Stopwatch.start();
+    private final Backoff silenceMax = new Backoff(SILENCE_MIN, SILENCE_LIMIT);
     private Duration stalled = Duration.ZERO;
 
     /// @param gate called before any deletion
@@ -117,7 +120,7 @@ final class WatchConsumer {
             throws IOException, InterruptedException {
         check = lastRevision;
         checkHasEvents = false;
-        heardNanos = System.nanoTime();
+        sinceHeard = Stopwatch.start();
         try {
             while (true) {
                 var ended = step(stream);
@@ -165,7 +168,7 @@ final class WatchConsumer {
 
     /// Adds up the time without progress over all watches of this chain.
     private Optional<WatchOutcome> stall(Duration step) {
-        stalled = stalled.plus(SegmentUploader.min(step, STEP_MAX));
+        stalled = stalled.plus(step.compareTo(STEP_MAX) < 0 ? step : STEP_MAX);
         if (stalled.compareTo(STALL_WARNING) < 0) {
             return Optional.empty();
         }
@@ -184,14 +187,13 @@ final class WatchConsumer {
     /// Detects a silent watch. A member with a hung disk keeps its connections open but reports
     /// neither events nor a new revision.
     private Optional<WatchOutcome> silence() {
-        long now = System.nanoTime();
+
         var advancing = progress.clusterRevision() > active.revision();
-        var answers = now - progress.polledNanos() <= silenceMax.toNanos();
-        if (now - heardNanos <= silenceMax.toNanos() || (!advancing && answers)) {
+        var answers = !progress.sincePoll().reached(silenceMax.current());
+        if (!sinceHeard.reached(silenceMax.current()) || (!advancing && answers)) {
             return Optional.empty();
         }
-        var waited = silenceMax;
-        silenceMax = SegmentUploader.min(silenceMax.multipliedBy(2), SILENCE_LIMIT);
+        var waited = silenceMax.next();
         return Optional.of(
                 new Lost(
                         "the watch has been silent for %s, and %s"
@@ -203,8 +205,8 @@ final class WatchConsumer {
     }
 
     private Optional<WatchOutcome> take(Message message) throws IOException, InterruptedException {
-        heardNanos = System.nanoTime();
-        silenceMax = SILENCE_MIN;
+        sinceHeard = Stopwatch.start();
+        silenceMax.reset();
         return switch (message) {
             case Message.Changed(var changes, var fragment) -> take(changes, fragment);
             case Message.Progress _ -> Optional.empty();
@@ -276,7 +278,7 @@ final class WatchConsumer {
             return;
         }
         if (active.empty()) {
-            oldestNanos = System.nanoTime();
+            flushDue = Deadline.after(settings.flushEvery());
         }
         earliest = progress.changeTimes.before(active.openRevision()).orElse(earliest);
         active.end(earliest.isAfter(now) ? now : earliest, now);
@@ -289,9 +291,7 @@ final class WatchConsumer {
     /// Finalizes the segment if the flush interval has passed. Call it while disconnected too,
     /// because the last changes before a cluster is lost matter most.
     void flushIfDue() throws IOException, InterruptedException {
-        if (!active.empty()
-                && active.openRevision() == 0
-                && System.nanoTime() - oldestNanos >= settings.flushEvery().toNanos()) {
+        if (!active.empty() && active.openRevision() == 0 && flushDue.expired()) {
             flush();
         }
     }

@@ -1,5 +1,6 @@
 package dev.quorate.backup.schedule;
 
+import dev.quorate.Backoff;
 import dev.quorate.backup.schedule.ScheduleDecision.Later;
 import dev.quorate.backup.schedule.ScheduleDecision.Never;
 import dev.quorate.backup.schedule.ScheduleDecision.Now;
@@ -29,7 +30,6 @@ public record Schedule(
 
     private static final Duration RETRY_FIRST = Duration.ofMinutes(1);
     private static final Duration RETRY_MAX = Duration.ofMinutes(30);
-    private static final int DOUBLINGS_MAX = 5;
 
     /// A run that starts more than this long after its slot is reported as a catch-up run.
     private static final Duration LATE = Duration.ofMinutes(1);
@@ -83,18 +83,14 @@ public record Schedule(
         if (status.failures() == 0 || problem.isEmpty() || slot.isAfter(problem.get().slot())) {
             return slot;
         }
-        return after(problem.get().at(), backOff(status.failures()), now);
+        var pause = Backoff.doubled(RETRY_FIRST, status.failures() - 1, RETRY_MAX);
+        return after(problem.get().at(), pause, now);
     }
 
     /// Returns the end of a delay. If the clock has moved back to before its start, the delay is
     /// over: restarting it from `now` on each call would never end.
     private static Instant after(Instant time, Duration pause, Instant now) {
         return time.isAfter(now) ? now : time.plus(pause);
-    }
-
-    private static Duration backOff(int failures) {
-        var doubled = RETRY_FIRST.multipliedBy(1L << Math.min(failures - 1, DOUBLINGS_MAX));
-        return doubled.compareTo(RETRY_MAX) > 0 ? RETRY_MAX : doubled;
     }
 
     private Reason reason(Instant slot, Instant now) {

@@ -1,5 +1,6 @@
 package dev.quorate.app;
 
+import dev.quorate.Deadline;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
@@ -8,7 +9,6 @@ import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 
 /// Waits until no other user holds a cluster's operation lock, without acquiring it.
 ///
@@ -25,7 +25,7 @@ public final class OperationLock {
     /// @throws OperatorException [Failure#BUSY] if the lock is still held after `timeout`
     public static void awaitFree(Cluster cluster, Duration timeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var start = System.nanoTime();
+        var deadline = Deadline.after(timeout);
         var announced = false;
         while (true) {
             var holder =
@@ -33,7 +33,7 @@ public final class OperationLock {
             if (holder.isEmpty()) {
                 return;
             }
-            if (System.nanoTime() - start >= timeout.toNanos()) {
+            if (deadline.expired()) {
                 throw LockManager.busy(holder.get());
             }
             if (!announced) {
@@ -42,10 +42,7 @@ public final class OperationLock {
                                 .formatted(holder.get().command(), holder.get().user()));
                 announced = true;
             }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
+            Deadline.pause(POLL_INTERVAL);
         }
     }
 

@@ -1,7 +1,10 @@
 package dev.quorate.daemon;
 
+import dev.quorate.Backoff;
 import dev.quorate.ErrorCode;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.app.Errors;
 import dev.quorate.app.automation.ArchivingService;
 import dev.quorate.app.automation.ArchivingService.Session;
@@ -45,11 +48,11 @@ final class ArchiveLoop implements Runnable {
     private final ChangeListener listener;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicReference<@Nullable Session> running = new AtomicReference<>();
-    private final RetryDelay retry = new RetryDelay();
-    private long heartbeatNanos = System.nanoTime() - IDLE_HEARTBEAT_INTERVAL.toNanos();
+    private final Backoff retry = Backoff.standard();
+    private Stopwatch sinceHeartbeat = Stopwatch.start();
     private Optional<ArchiverStatus> lastHeartbeat = Optional.empty();
     private String lastProblem = "";
-    private InheritedProblem inherited = new InheritedProblem("", 0);
+    private InheritedProblem inherited = new InheritedProblem("", MonotonicClock.SYSTEM);
 
     /// Whether archiving was suspended, as for a restore, which makes its last problem obsolete.
     private boolean suspended;
@@ -117,7 +120,8 @@ final class ArchiveLoop implements Runnable {
         try (var session = archiving.open(cluster, flush, listener)) {
             inherited =
                     new InheritedProblem(
-                            previous.map(ArchiverHeartbeat::problem).orElse(""), System.nanoTime());
+                            previous.map(ArchiverHeartbeat::problem).orElse(""),
+                            MonotonicClock.SYSTEM);
             running.set(session);
             var failure = new AtomicReference<@Nullable Exception>();
             var thread =
@@ -163,7 +167,7 @@ final class ArchiveLoop implements Runnable {
                 && !automation.watch(state).stopping()
                 && stamp.equals(state.stamp())) {
             var status = session.status();
-            if (inherited.observe(status, System.nanoTime())) {
+            if (inherited.observe(status)) {
                 retry.reset();
                 lastProblem = "";
             }
@@ -172,7 +176,7 @@ final class ArchiveLoop implements Runnable {
                 gapsScanned = status.gaps().size();
                 archiving.scanRepository(cluster);
             }
-            if (System.nanoTime() - heartbeatNanos >= HEARTBEAT_INTERVAL.toNanos()) {
+            if (lastHeartbeat.isEmpty() || sinceHeartbeat.reached(HEARTBEAT_INTERVAL)) {
                 heartbeat(status);
             }
             if (awaitStop(POLL_INTERVAL)) {
@@ -182,11 +186,11 @@ final class ArchiveLoop implements Runnable {
     }
 
     private void heartbeat(ArchiverStatus status) throws IOException {
-        var now = System.nanoTime();
+
         if (!Optional.of(status).equals(lastHeartbeat)
-                || now - heartbeatNanos >= IDLE_HEARTBEAT_INTERVAL.toNanos()) {
+                || sinceHeartbeat.reached(IDLE_HEARTBEAT_INTERVAL)) {
             lastHeartbeat = Optional.of(status);
-            heartbeatNanos = now;
+            sinceHeartbeat = Stopwatch.start();
             archiving.writeHeartbeat(status, inherited.problem(status));
         }
     }

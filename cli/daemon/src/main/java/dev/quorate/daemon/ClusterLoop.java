@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.Backoff;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.ReconcileSession;
@@ -18,12 +19,14 @@ import java.util.function.Consumer;
 final class ClusterLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterLoop.class);
 
+    private static final Duration SHORT_DELAY = Duration.ofSeconds(1);
+
     private final String name;
     private final SessionFactory sessions;
     private final Runnable onPass;
     private final Consumer<String> onFailure;
     private final CountDownLatch stopped = new CountDownLatch(1);
-    private final RetryDelay retry = new RetryDelay();
+    private final Backoff retry = Backoff.standard();
 
     /// Opens the cluster. It is called again after a failure, because the cluster's files may have
     /// changed.
@@ -62,7 +65,7 @@ final class ClusterLoop implements Runnable {
                 // A command took the cluster lock and will release it. If the daemon lock was lost
                 // instead, the supervisor stops this loop.
                 LOG.atInfo().addKeyValue("cluster", name).log(e.problem());
-                var _ = awaitStop(RetryDelay.INITIAL);
+                var _ = awaitStop(SHORT_DELAY);
                 return;
             }
             failed(e.problem(), e);
@@ -83,7 +86,7 @@ final class ClusterLoop implements Runnable {
             }
             onFailure.accept(e.problem());
             if (e.code() == ErrorCode.STATE_UNAVAILABLE) {
-                return RetryDelay.INITIAL;
+                return SHORT_DELAY;
             }
             session.recordFailure(e);
             return retry.next();
@@ -94,7 +97,7 @@ final class ClusterLoop implements Runnable {
         onFailure.accept(problem);
         if (cause instanceof OperatorException e && e.code() == ErrorCode.STATE_UNAVAILABLE) {
             // The supervisor logs the outage once for all clusters.
-            var _ = awaitStop(RetryDelay.INITIAL);
+            var _ = awaitStop(SHORT_DELAY);
             return;
         }
         LOG.atError()

@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.ClusterLocks;
@@ -65,7 +66,7 @@ final class ClusterSupervisor implements AutoCloseable {
     private final BackupSupervisor backups;
     private final PeriodicTask logs;
     private final Notifier notifier;
-    private final HeartbeatSender heartbeat = new HeartbeatSender(System::nanoTime);
+    private final HeartbeatSender heartbeat = new HeartbeatSender(MonotonicClock.SYSTEM);
     private final PeriodicTask heartbeats;
     private final Map<String, Running> running = new HashMap<>();
     private final Map<String, StateStamp> stamps = new HashMap<>();
@@ -126,7 +127,7 @@ final class ClusterSupervisor implements AutoCloseable {
         var probes = new RemoteProbes(directory, clock);
         this.shared =
                 directory.stateStore().shared()
-                        ? Optional.of(new ClusterLocks(directory, probes))
+                        ? Optional.of(new ClusterLocks(directory, probes, MonotonicClock.SYSTEM))
                         : Optional.empty();
         shared.ifPresent(_ -> metrics.remote(probes));
         this.automation = new AutomationService(directory, DaemonWatch::new, jobs, clock);

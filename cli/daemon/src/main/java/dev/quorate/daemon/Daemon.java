@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -132,7 +133,7 @@ public final class Daemon {
     /// Waits for the daemon lock. Returns empty if a stop is requested first.
     private Optional<DaemonLock> awaitLock() throws IOException, InterruptedException {
         var onStandby = false;
-        var begun = System.nanoTime();
+        var listenDue = Deadline.after(STANDBY_LISTEN_DELAY);
         while (!stopping()) {
             metrics.heartbeat(false);
             listener.standBy();
@@ -155,7 +156,7 @@ public final class Daemon {
             }
             // Wait before listening, because the active daemon may be about to open the same
             // listener.
-            if (System.nanoTime() - begun > STANDBY_LISTEN_DELAY.toNanos()) {
+            if (listenDue.expired()) {
                 listener.retry();
             }
             pause(STANDBY_POLL_INTERVAL);

@@ -1,5 +1,8 @@
 package dev.quorate.daemon;
 
+import dev.quorate.Deadline;
+import dev.quorate.MonotonicClock;
+import dev.quorate.Stopwatch;
 import dev.quorate.app.notify.DaemonConfig.Heartbeat;
 
 import org.slf4j.Logger;
@@ -7,35 +10,35 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
 
 /// Calls the heartbeat URL while the backups of every cluster are known to work.
 final class HeartbeatSender {
     private static final Logger LOG = LoggerFactory.getLogger(HeartbeatSender.class);
 
     /// Conditions are checked every two seconds, so an older result means that the check fails.
-    private static final long CHECK_MAX_AGE = Duration.ofSeconds(30).toNanos();
+    private static final Duration CHECK_MAX_AGE = Duration.ofSeconds(30);
 
-    private static final long RETRY_DELAY_MAX = Duration.ofSeconds(15).toNanos();
+    private static final Duration RETRY_DELAY_MAX = Duration.ofSeconds(15);
 
-    private final LongSupplier nanos;
+    private final MonotonicClock clock;
     private final Map<String, Check> checks = new ConcurrentHashMap<>();
-    private final long started;
+    private final Stopwatch started;
     private volatile Set<String> clusters = Set.of();
     private volatile boolean others;
-    private long due;
+    private Deadline due = Deadline.EXPIRED;
     private String warned = "";
 
-    private record Check(long at, Optional<String> problem) {}
+    private record Check(Stopwatch age, Optional<String> problem) {}
 
-    HeartbeatSender(LongSupplier nanos) {
-        this.nanos = nanos;
-        this.started = nanos.getAsLong();
-        this.due = started;
+    HeartbeatSender(MonotonicClock clock) {
+        this.clock = clock;
+        this.started = Stopwatch.start(clock);
     }
 
     /// Sets the clusters that must have passed a recent check.
@@ -48,43 +51,43 @@ final class HeartbeatSender {
     }
 
     void checked(String cluster, Optional<String> backupProblem) {
-        checks.put(cluster, new Check(nanos.getAsLong(), backupProblem));
+        checks.put(cluster, new Check(Stopwatch.start(clock), backupProblem));
     }
 
     /// Calls the URL if a call is due and allowed. Only one thread may call this method.
     void tick(Heartbeat heartbeat) {
-        var now = nanos.getAsLong();
-        if (now - due < 0) {
+        var now = Stopwatch.start(clock);
+        if (!due.expired()) {
             return;
         }
-        var obstacle = obstacle(now);
+        var obstacle = obstacle();
         if (obstacle.isPresent()) {
             // The first checks after a start take a moment.
-            if (now - started > CHECK_MAX_AGE) {
+            if (started.reached(CHECK_MAX_AGE)) {
                 warn("heartbeat withheld", obstacle.get());
             }
             return;
         }
         try {
             heartbeat.url().send(new byte[0]);
-            due = now + heartbeat.every().toNanos();
+            due = new Deadline(now, heartbeat.every());
             if (!warned.isEmpty()) {
                 LOG.info("heartbeat resumed");
             }
             warned = "";
         } catch (IOException failed) {
-            due = now + Math.min(heartbeat.every().toNanos(), RETRY_DELAY_MAX);
+            due = new Deadline(now, Collections.min(List.of(heartbeat.every(), RETRY_DELAY_MAX)));
             warn(
                     "cannot send the heartbeat to " + heartbeat.url(),
                     String.valueOf(failed.getMessage()));
         }
     }
 
-    private Optional<String> obstacle(long now) {
+    private Optional<String> obstacle() {
         var expected = clusters;
         for (var name : expected) {
             var check = checks.get(name);
-            if (check == null || now - check.at() > CHECK_MAX_AGE) {
+            if (check == null || check.age().elapsed().compareTo(CHECK_MAX_AGE) > 0) {
                 return Optional.of(name + ": the state of its backups is unknown");
             } else if (check.problem().isPresent()) {
                 return Optional.of(name + ": " + check.problem().get());

@@ -1,6 +1,8 @@
 package dev.quorate.daemon;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
@@ -39,11 +41,12 @@ public final class HttpListener implements AutoCloseable {
 
     private final ListenAddress listen;
     private final Opener opener;
+    private final MonotonicClock clock;
     private DashboardAddress dashboard = DashboardAddress.none("the daemon runs with --listen off");
     private @Nullable DashboardAddress announced;
     private @Nullable WebServer server;
     private boolean failureLogged;
-    private long triedAt = System.nanoTime() - RETRY_INTERVAL.toNanos();
+    private Deadline retryDue = Deadline.EXPIRED;
 
     /// Starts a server at an address.
     interface Opener {
@@ -69,12 +72,14 @@ public final class HttpListener implements AutoCloseable {
                         new WebServer(
                                 address,
                                 new WebServer.Routes(
-                                        MetricsRoutes.of(metrics), access, restricted)));
+                                        MetricsRoutes.of(metrics), access, restricted)),
+                MonotonicClock.SYSTEM);
     }
 
-    HttpListener(ListenAddress listen, Opener opener) {
+    HttpListener(ListenAddress listen, Opener opener, MonotonicClock clock) {
         this.listen = listen;
         this.opener = opener;
+        this.clock = clock;
     }
 
     /// Opens the port when the daemon starts.
@@ -98,14 +103,11 @@ public final class HttpListener implements AutoCloseable {
 
     /// Opens the port unless it is open or the last attempt was recent.
     void retry() {
-        retry(System.nanoTime());
-    }
 
-    void retry(long nanos) {
         switch (listen) {
             case Off _ -> {}
             case At(var address, var _) -> {
-                if (nanos - triedAt >= RETRY_INTERVAL.toNanos()) {
+                if (retryDue.expired()) {
                     try {
                         open(address);
                     } catch (IOException problem) {
@@ -120,7 +122,7 @@ public final class HttpListener implements AutoCloseable {
         if (server != null) {
             return;
         }
-        triedAt = System.nanoTime();
+        retryDue = Deadline.after(RETRY_INTERVAL, clock);
         var opened = opener.open(address);
         server = opened;
         var bound = text(opened.address());

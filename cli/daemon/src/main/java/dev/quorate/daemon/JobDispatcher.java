@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.backup.ClusterStore;
@@ -50,7 +51,7 @@ final class JobDispatcher implements AutoCloseable {
     /// stores.
     private final Map<String, Semaphore> stores = new ConcurrentHashMap<>();
 
-    private long polledNanos = System.nanoTime();
+    private Deadline pollDue = Deadline.after(POLL_INTERVAL);
 
     /// The wall-clock time at the last poll.
     private Instant polledAt;
@@ -87,8 +88,8 @@ final class JobDispatcher implements AutoCloseable {
 
     /// Picks up schedule changes and corrections of the system clock.
     void update() {
-        if (System.nanoTime() - polledNanos >= POLL_INTERVAL.toNanos()) {
-            polledNanos = System.nanoTime();
+        if (pollDue.expired()) {
+            pollDue = Deadline.after(POLL_INTERVAL);
             var now = clock.instant();
             if (now.isBefore(polledAt)) {
                 // The clock moved back, so all timers must be recomputed.

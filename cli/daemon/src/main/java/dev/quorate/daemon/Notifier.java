@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.Backoff;
 import dev.quorate.app.notify.Alert;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.Outbox;
@@ -117,7 +118,7 @@ final class Notifier implements AutoCloseable {
 
     private void send(Outbox outbox) {
         var channel = outbox.channel();
-        var retry = new RetryDelay();
+        var retry = Backoff.standard();
         var failing = false;
         try {
             while (!closed) {

@@ -1,5 +1,7 @@
 package dev.quorate.web;
 
+import dev.quorate.Deadline;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,7 +15,6 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /// Accepts connections, and relays them as plain HTTP to the JDK's server on a loopback port. That
@@ -116,7 +117,7 @@ final class HttpRelay implements AutoCloseable {
                 Thread.startVirtualThread(() -> relay(connection));
             } catch (IOException failed) {
                 // The listener was closed, or the process has run out of file descriptors for now.
-                LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+                Deadline.park(Duration.ofMillis(100));
             }
         }
     }

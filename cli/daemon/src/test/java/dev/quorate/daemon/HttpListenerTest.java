@@ -25,6 +25,7 @@ import java.util.Optional;
 
 /// Tests when the daemon opens its HTTP port.
 class HttpListenerTest {
+    private long nanos;
     @TempDir Path root;
 
     static HttpListener listener(Path root, ListenAddress address) {
@@ -60,7 +61,8 @@ class HttpListenerTest {
             port.retry();
             assertThat(serves(number)).as("before the retry interval has passed").isFalse();
 
-            port.retry(System.nanoTime() + 6_000_000_000L);
+            nanos += 6_000_000_000L;
+            port.retry();
             assertThat(serves(number)).isTrue();
         }
         assertThat(serves(number)).as("after closing").isFalse();
@@ -74,9 +76,10 @@ class HttpListenerTest {
                     attempts.add(address);
                     throw new IOException("not expected");
                 };
-        try (var port = new HttpListener(new ListenAddress.Off(), opener)) {
+        try (var port = new HttpListener(new ListenAddress.Off(), opener, () -> nanos)) {
             port.start();
-            port.retry(System.nanoTime() + 6_000_000_000L);
+            nanos += 6_000_000_000L;
+            port.retry();
         }
         assertThat(attempts).isEmpty();
     }

@@ -14,7 +14,8 @@ import java.util.Optional;
 
 /// Tests when a new archiver counts as recovered from the failure of the previous one.
 class InheritedProblemTest {
-    private final InheritedProblem inherited = new InheritedProblem("disk full", 0);
+    private long nanos;
+    private final InheritedProblem inherited = new InheritedProblem("disk full", () -> nanos);
 
     private String at(int second, State state, long waiting, long uploaded) {
         var status =
@@ -35,7 +36,8 @@ class InheritedProblemTest {
                         new Uploads(uploaded, 0, 0),
                         false,
                         Optional.empty());
-        inherited.observe(status, Duration.ofSeconds(second).toNanos());
+        nanos = Duration.ofSeconds(second).toNanos();
+        inherited.observe(status);
         return inherited.problem(status);
     }
 

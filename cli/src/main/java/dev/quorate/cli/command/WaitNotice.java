@@ -1,5 +1,7 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.Deadline;
+import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.Waiting;
 
@@ -7,7 +9,6 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 
 /// Says what the process is [Waiting] for whenever a command has printed nothing for some seconds.
 public final class WaitNotice {
@@ -16,7 +17,7 @@ public final class WaitNotice {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    private volatile long printedAt = System.nanoTime();
+    private volatile Stopwatch silence = Stopwatch.start();
     private volatile String announced = "";
 
     /// Returns a writer whose output ends a silence when it is flushed.
@@ -25,7 +26,7 @@ public final class WaitNotice {
             @Override
             public void flush() {
                 super.flush();
-                printedAt = System.nanoTime();
+                silence = Stopwatch.start();
                 announced = "";
             }
         };
@@ -40,10 +41,9 @@ public final class WaitNotice {
                 .name("wait-notice")
                 .start(() -> {
                     while (true) {
-                        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+                        Deadline.park(POLL_INTERVAL);
                         var subject = Waiting.oldest().orElse(announced);
-                        if (System.nanoTime() - printedAt > SILENCE_MAX.toNanos()
-                                && !subject.equals(announced)) {
+                        if (silence.reached(SILENCE_MAX) && !subject.equals(announced)) {
                             err.println(
                                     (terminal ? "\r\033[K" : "")
                                             + "  … Waiting for "

@@ -1,10 +1,11 @@
 package dev.quorate.cli.demo;
 
+import dev.quorate.Deadline;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 
+import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
 
 /// Writes to a fixed set of keys under several prefixes, at a rate that rises and falls.
 final class DemoLoad implements AutoCloseable {
@@ -41,7 +42,7 @@ final class DemoLoad implements AutoCloseable {
             } catch (InterruptedException _) {
                 return;
             }
-            LockSupport.parkNanos((long) (150e6 + 70e6 * Math.sin(round / 300.0)));
+            Deadline.park(Duration.ofMillis((long) (150 + 70 * Math.sin(round / 300.0))));
         }
     }
 

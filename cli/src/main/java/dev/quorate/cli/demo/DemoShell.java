@@ -1,7 +1,9 @@
 package dev.quorate.cli.demo;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.cli.command.Environment;
@@ -46,12 +48,8 @@ final class DemoShell implements AutoCloseable {
     private final Optional<DemoStore> userStore;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final ShutdownHook hook;
-    private long timerStart = System.nanoTime();
+    private Stopwatch timer = Stopwatch.start();
     private boolean printed;
-
-    interface Condition {
-        boolean holds() throws IOException, InterruptedException;
-    }
 
     private record Output(int exit, String out, String err) {}
 
@@ -117,16 +115,12 @@ final class DemoShell implements AutoCloseable {
     }
 
     void startTimer() {
-        timerStart = System.nanoTime();
+        timer = Stopwatch.start();
     }
 
     /// Prints an outcome with the time since the timer was restarted.
     void result(String text) {
-        print(
-                "  ✔ %s (%s)"
-                        .formatted(
-                                text,
-                                Text.duration(Duration.ofNanos(System.nanoTime() - timerStart))));
+        print("  ✔ %s (%s)".formatted(text, Text.duration(timer.elapsed())));
     }
 
     /// Runs a `quorate` command without printing its output.
@@ -181,19 +175,12 @@ final class DemoShell implements AutoCloseable {
     }
 
     /// Polls a condition, and fails the demo if it does not hold in time.
-    static void await(String description, Condition condition)
+    static void await(String description, Deadline.Condition condition)
             throws IOException, InterruptedException {
-        var start = System.nanoTime();
-        while (!condition.holds()) {
-            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-                throw new IllegalStateException(
-                        "timed out after %s waiting for %s"
-                                .formatted(Text.duration(TIMEOUT), description));
-            }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
+        if (!Deadline.after(TIMEOUT).await(POLL_INTERVAL, condition)) {
+            throw new IllegalStateException(
+                    "timed out after %s waiting for %s"
+                            .formatted(Text.duration(TIMEOUT), description));
         }
     }
 

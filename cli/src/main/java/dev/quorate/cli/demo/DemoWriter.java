@@ -1,5 +1,7 @@
 package dev.quorate.cli.demo;
 
+import dev.quorate.Deadline;
+import dev.quorate.Stopwatch;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 
@@ -8,7 +10,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 
 /// Writes a new key every few milliseconds and records the writes that etcd acknowledged. A write
 /// that got no response may or may not have been applied, and is not recorded.
@@ -16,7 +17,7 @@ final class DemoWriter implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private static final String PREFIX = "demo/";
-    private static final long INTERVAL_NANOS = 5_000_000;
+    private static final Duration INTERVAL = Duration.ofMillis(5);
 
     private final KeyValueClient keys;
     private final Map<String, Long> acknowledged = new ConcurrentSkipListMap<>();
@@ -32,20 +33,20 @@ final class DemoWriter implements AutoCloseable {
 
     private void write() {
         long number = 0;
-        long last = System.nanoTime();
+        var gap = Stopwatch.start();
         while (!stopped) {
             var key = "%s%08d".formatted(PREFIX, number++);
             try {
                 acknowledged.put(key, keys.put(key, value(key)));
-                var now = System.nanoTime();
-                longestGapNanos.accumulateAndGet(now - last, Math::max);
-                last = now;
+
+                longestGapNanos.accumulateAndGet(gap.elapsed().toNanos(), Math::max);
+                gap = Stopwatch.start();
             } catch (EtcdException _) {
                 // Expected while the cluster elects a new leader.
             } catch (InterruptedException interrupted) {
                 return;
             }
-            LockSupport.parkNanos(INTERVAL_NANOS);
+            Deadline.park(INTERVAL);
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.quorate.cli.output;
 
+import dev.quorate.MonotonicClock;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.function.LongSupplier;
 
 /// Shows the progress of a transfer on standard error after it has run for two seconds. Draws a bar
 /// on a terminal, and otherwise prints a line every two seconds.
@@ -17,7 +17,7 @@ public final class Progress implements ProgressListener.Transfer {
 
     private final PrintWriter err;
     private final boolean terminal;
-    private final LongSupplier nanos;
+    private final MonotonicClock clock;
     private final long startedAt;
     private String label = "";
     private long total;
@@ -27,15 +27,15 @@ public final class Progress implements ProgressListener.Transfer {
     private boolean drawn;
 
     public Progress(PrintWriter err, boolean terminal) {
-        this(err, terminal, System::nanoTime);
+        this(err, terminal, MonotonicClock.SYSTEM);
     }
 
     /// Creates a display with the given monotonic clock.
-    Progress(PrintWriter err, boolean terminal, LongSupplier nanos) {
+    Progress(PrintWriter err, boolean terminal, MonotonicClock clock) {
         this.err = err;
         this.terminal = terminal;
-        this.nanos = nanos;
-        this.startedAt = nanos.getAsLong();
+        this.clock = clock;
+        this.startedAt = clock.nanos();
         this.shownAt = startedAt;
     }
 
@@ -44,7 +44,7 @@ public final class Progress implements ProgressListener.Transfer {
         label = next;
         total = bytes;
         done = 0;
-        begunAt = nanos.getAsLong();
+        begunAt = clock.nanos();
         show();
     }
 
@@ -62,7 +62,7 @@ public final class Progress implements ProgressListener.Transfer {
     }
 
     private void show() {
-        var now = nanos.getAsLong();
+        var now = clock.nanos();
         if (now - startedAt < LINE_NANOS
                 || now - shownAt < (terminal && drawn ? BAR_NANOS : LINE_NANOS)) {
             return;

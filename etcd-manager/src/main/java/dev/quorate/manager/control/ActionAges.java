@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.MonotonicClock;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.RemediationState;
@@ -11,7 +12,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.LongSupplier;
 
 /// Tracks the age of the daemon's rate-limited actions on a monotonic clock.
 ///
@@ -25,7 +25,7 @@ final class ActionAges {
     /// A healthy member that has run this long counts as recovered.
     private static final Duration RECOVERY_TIME = Duration.ofMinutes(10);
 
-    private final LongSupplier nanos;
+    private final MonotonicClock monotonic;
     private final Map<Instant, Long> doneAt = new HashMap<>();
     private final Map<String, Running> running = new HashMap<>();
     private final Map<String, Long> recoveredAt = new HashMap<>();
@@ -33,15 +33,14 @@ final class ActionAges {
     /// @param since the process's start time, which identifies it
     private record Running(Instant since, long seenAt) {}
 
-    /// @param nanos a monotonic clock
-    ActionAges(LongSupplier nanos) {
-        this.nanos = nanos;
+    ActionAges(MonotonicClock monotonic) {
+        this.monotonic = monotonic;
     }
 
     /// Records which members have recovered. Their earlier restarts no longer count toward the
     /// limit.
     void observe(ClusterView view) {
-        var present = nanos.getAsLong();
+        var present = monotonic.nanos();
         for (var at : view.hosts()) {
             var host = at.name();
             if (at.runningSince().isEmpty()) {
@@ -85,13 +84,13 @@ final class ActionAges {
 
     private long sinceRecovery(String host) {
         var well = recoveredAt.get(host);
-        return well == null ? OLD.toNanos() : Math.min(OLD.toNanos(), nanos.getAsLong() - well);
+        return well == null ? OLD.toNanos() : Math.min(OLD.toNanos(), monotonic.nanos() - well);
     }
 
     private List<Instant> dated(
             List<Instant> times, Instant now, Set<Instant> counted, long ageMax) {
         counted.addAll(times);
-        var present = nanos.getAsLong();
+        var present = monotonic.nanos();
         return times.stream()
                 .map(at -> present - doneAt.computeIfAbsent(at, _ -> present - age(at, now)))
                 .filter(age -> age < ageMax)

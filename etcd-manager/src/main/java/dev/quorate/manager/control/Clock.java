@@ -1,14 +1,14 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Deadline;
+import dev.quorate.MonotonicClock;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.concurrent.locks.LockSupport;
 
 /// Provides wall clock time, monotonic time and sleeping.
-public interface Clock extends InstantSource {
-    /// Returns monotonic nanoseconds since an arbitrary origin.
-    long nanos();
+public interface Clock extends InstantSource, MonotonicClock {
 
     void pause(Duration duration) throws InterruptedException;
 
@@ -51,15 +51,12 @@ public interface Clock extends InstantSource {
 
             @Override
             public long nanos() {
-                return System.nanoTime();
+                return SYSTEM.nanos();
             }
 
             @Override
             public void pause(Duration duration) throws InterruptedException {
-                LockSupport.parkNanos(duration.toNanos());
-                if (Thread.interrupted()) {
-                    throw new InterruptedException();
-                }
+                Deadline.pause(duration);
             }
         };
     }

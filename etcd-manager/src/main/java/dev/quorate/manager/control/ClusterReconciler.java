@@ -2,6 +2,7 @@ package dev.quorate.manager.control;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.control.OperationRunner.HistorySupplier;
@@ -37,7 +38,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 
 /// Monitors one cluster and repairs it automatically. When action is needed, it takes the cluster
 /// lock and runs an operation like any command. It holds no lock between rounds.
@@ -51,7 +51,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     private final Supervisor watch;
     private final Binaries binaries;
     private final InstantSource clock;
-    private final LongSupplier nanos;
+    private final MonotonicClock monotonic;
     private final ConditionTracker tracker;
     private final EventRecorder events;
     private final ActionAges ages;
@@ -108,19 +108,19 @@ public final class ClusterReconciler implements ClusterMonitor {
             Supervisor watch,
             Binaries binaries,
             InstantSource clock,
-            LongSupplier nanos,
+            MonotonicClock monotonic,
             ConditionTracker tracker,
             EventRecorder events) {
         this.cluster = cluster;
         this.watch = watch;
         this.binaries = binaries;
         this.clock = clock;
-        this.nanos = nanos;
+        this.monotonic = monotonic;
         this.tracker = tracker;
         this.events = events;
-        this.ages = new ActionAges(nanos);
-        this.backoff = new FailureBackoff(nanos);
-        this.interrupted = new InterruptedOperations(cluster.state(), clock, nanos);
+        this.ages = new ActionAges(monotonic);
+        this.backoff = new FailureBackoff(monotonic);
+        this.interrupted = new InterruptedOperations(cluster.state(), clock, monotonic);
     }
 
     /// @param context its connections are closed with the reconciler
@@ -131,8 +131,8 @@ public final class ClusterReconciler implements ClusterMonitor {
                 watch,
                 binaries,
                 context.clock(),
-                context.clock()::nanos,
-                ConditionTracker.of(context.state(), context.clock()::nanos),
+                context.clock(),
+                ConditionTracker.of(context.state(), context.clock()),
                 EventRecorder.of(context.state(), watch.listener()));
     }
 
@@ -235,7 +235,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     }
 
     private long orNow(@Nullable Long since) {
-        return since == null ? nanos.getAsLong() : since;
+        return since == null ? monotonic.nanos() : since;
     }
 
     /// Returns the [FailureBackoff] key of the next attempt.
@@ -260,17 +260,17 @@ public final class ClusterReconciler implements ClusterMonitor {
     private ClusterView observe(ClusterSpec spec, Observer.Purpose purpose)
             throws IOException, InterruptedException {
         tracker.load();
-        var begun = nanos.getAsLong();
+        var begun = monotonic.nanos();
         var view = observer(spec).observe(spec, cluster.owner(), pollInterval.deadline(), purpose);
         // This machine may be the slow one, so a member is not reported before it has had more
         // time.
         if (purpose == Observer.Purpose.MONITOR && !late.containsAll(late(view))) {
             tracker.observe(view);
-            begun = nanos.getAsLong();
+            begun = monotonic.nanos();
             view = observer(spec).observe(spec, cluster.owner(), Probes.CONFIRM, purpose);
         }
         late = late(view);
-        var took = Duration.ofNanos(nanos.getAsLong() - begun);
+        var took = Duration.ofNanos(monotonic.nanos() - begun);
         pollInterval = pollInterval.after(view, took);
         watch.listener().observed(spec, view, took);
         tracker.observe(view);
@@ -323,7 +323,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         var now = clock.instant();
         // An election gets its full timeout, even if the cluster has been degraded for days.
         var since = withoutQuorumSince == null ? degradedSince : withoutQuorumSince;
-        var begun = since == null ? now : now.minus(Duration.ofNanos(nanos.getAsLong() - since));
+        var begun = since == null ? now : now.minus(Duration.ofNanos(monotonic.nanos() - since));
         var history = historySupplier("", new Intent.Repair(), begun, begun).with(List.of(), now);
         return new Planner().plan(spec, view, history, now);
     }

@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.MemberCondition;
@@ -14,7 +15,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.LongSupplier;
 
 /// Tracks and persists the member conditions and highest applied indexes of one cluster, so that
 /// they survive a daemon restart.
@@ -27,7 +27,7 @@ final class ConditionTracker {
     private static final Duration INDEXES_EVERY = Duration.ofSeconds(10);
 
     private final ClusterState state;
-    private final LongSupplier nanos;
+    private final MonotonicClock monotonic;
     private final Map<MemberId, Long> indexes = new HashMap<>();
     private Map<MemberId, MemberCondition> conditions;
     private Map<MemberId, MemberCondition> written;
@@ -37,18 +37,19 @@ final class ConditionTracker {
     private long indexesWritten;
 
     private ConditionTracker(
-            ClusterState state, LongSupplier nanos, Map<MemberId, MemberCondition> conditions) {
+            ClusterState state,
+            MonotonicClock monotonic,
+            Map<MemberId, MemberCondition> conditions) {
         this.state = state;
-        this.nanos = nanos;
+        this.monotonic = monotonic;
         this.conditions = conditions;
         this.written = conditions;
-        this.lastObservation = nanos.getAsLong();
+        this.lastObservation = monotonic.nanos();
         this.indexesWritten = lastObservation;
     }
 
-    /// @param nanos a monotonic clock
-    static ConditionTracker of(ClusterState state, LongSupplier nanos) throws IOException {
-        return new ConditionTracker(state, nanos, conditions(state));
+    static ConditionTracker of(ClusterState state, MonotonicClock monotonic) throws IOException {
+        return new ConditionTracker(state, monotonic, conditions(state));
     }
 
     /// Reads the stored conditions. If they are unreadable, all grace periods restart, which is
@@ -71,7 +72,7 @@ final class ConditionTracker {
 
     /// @param view an observation started after [#load]
     void observe(ClusterView view) throws IOException {
-        var now = nanos.getAsLong();
+        var now = monotonic.nanos();
         conditions =
                 MemberCondition.update(
                         conditions,
@@ -120,7 +121,7 @@ final class ConditionTracker {
 
     /// Writes the indexes if they have changed, so that an idle cluster causes no writes.
     void writeIndexes() throws IOException {
-        indexesWritten = nanos.getAsLong();
+        indexesWritten = monotonic.nanos();
         if (!indexes.equals(knownOnDisk)) {
             write(state, indexes);
             knownOnDisk = Map.copyOf(indexes);

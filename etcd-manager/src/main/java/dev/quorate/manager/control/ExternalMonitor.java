@@ -1,6 +1,7 @@
 package dev.quorate.manager.control;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.manager.state.directory.StateDirectory;
 
 import java.io.IOException;
@@ -46,9 +47,9 @@ public final class ExternalMonitor implements ClusterMonitor {
             cluster.close();
             cluster = reopened;
         }
-        var begun = System.nanoTime();
+        var begun = Stopwatch.start();
         var view = cluster.observe(spec, DEADLINE);
-        daemon.listener().observed(spec, view, Duration.ofNanos(System.nanoTime() - begun));
+        daemon.listener().observed(spec, view, begun.elapsed());
         events.outstanding(List.of(), view.at());
         if (view.quorum().held()) {
             events.healthy("the cluster has quorum", view.at());

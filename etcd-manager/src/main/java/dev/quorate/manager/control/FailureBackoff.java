@@ -1,6 +1,9 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Backoff;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.plan.model.MemberCondition;
@@ -18,7 +21,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongSupplier;
 
 /// Delays the daemon's retries of a failed step, with exponential backoff.
 ///
@@ -30,21 +32,19 @@ final class FailureBackoff {
     private static final Duration REFUSED_MAX = Duration.ofHours(1);
     private static final Duration UNANSWERED_MAX = Duration.ofMinutes(1);
 
-    private final LongSupplier nanos;
+    private final MonotonicClock monotonic;
     private @Nullable Last last;
 
     /// @param aims the summary of the failed step and the ID of its operation
-    /// @param until the end of the backoff, on the monotonic clock
+    /// @param until the end of the backoff
     private record Last(
             Set<String> aims,
             Map<MemberId, MemberCondition.Kind> conditionKinds,
             OperatorException problem,
-            Duration pause,
-            long until) {}
+            Deadline until) {}
 
-    /// @param nanos a monotonic clock
-    FailureBackoff(LongSupplier nanos) {
-        this.nanos = nanos;
+    FailureBackoff(MonotonicClock monotonic) {
+        this.monotonic = monotonic;
     }
 
     /// Records that a run gave up on a step. Other failures cause no backoff.
@@ -71,25 +71,22 @@ final class FailureBackoff {
                 before != null
                                 && before.aims().contains(step)
                                 && before.conditionKinds().equals(conditionKinds)
-                        ? longer(before.pause(), unanswered ? UNANSWERED_MAX : REFUSED_MAX)
+                        ? Backoff.doubled(
+                                before.until().timeout(),
+                                1,
+                                unanswered ? UNANSWERED_MAX : REFUSED_MAX)
                         : PAUSE_FIRST;
         last =
                 new Last(
                         Set.of(step, run.id()),
                         conditionKinds,
                         problem,
-                        pause,
-                        nanos.getAsLong() + pause.toNanos());
+                        Deadline.after(pause, monotonic));
     }
 
     /// Returns whether the step is an etcd call. All other steps act on a host.
     private static boolean asksEtcd(PlanStep step) {
         return step.changesMembership() || step instanceof MoveLeader;
-    }
-
-    private static Duration longer(Duration pause, Duration longest) {
-        var doubled = pause.multipliedBy(2);
-        return doubled.compareTo(longest) > 0 ? longest : doubled;
     }
 
     private static Map<MemberId, MemberCondition.Kind> conditionKinds(
@@ -105,7 +102,7 @@ final class FailureBackoff {
     Optional<OperatorException> activeError(String aim, Map<MemberId, MemberCondition> conditions) {
         return Optional.ofNullable(last)
                 .filter(known -> known.aims().contains(aim))
-                .filter(known -> nanos.getAsLong() < known.until())
+                .filter(known -> !known.until().expired())
                 .filter(known -> known.conditionKinds().equals(conditionKinds(conditions)))
                 .map(Last::problem);
     }

@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.MonotonicClock;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.Journal.Operation;
@@ -13,7 +14,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /// Finds interrupted operations and decides which one the daemon resumes.
@@ -23,15 +23,14 @@ final class InterruptedOperations {
 
     private final ClusterState records;
     private final InstantSource clock;
-    private final LongSupplier nanos;
+    private final MonotonicClock monotonic;
     private @Nullable Long leftSince;
     private Optional<Operation> pending = Optional.empty();
 
-    /// @param nanos a monotonic clock
-    InterruptedOperations(ClusterState records, InstantSource clock, LongSupplier nanos) {
+    InterruptedOperations(ClusterState records, InstantSource clock, MonotonicClock monotonic) {
         this.records = records;
         this.clock = clock;
-        this.nanos = nanos;
+        this.monotonic = monotonic;
     }
 
     static boolean own(Operation operation) {
@@ -80,10 +79,10 @@ final class InterruptedOperations {
         }
         var since = leftSince;
         if (since == null) {
-            leftSince = nanos.getAsLong();
+            leftSince = monotonic.nanos();
             return false;
         }
-        return nanos.getAsLong() - since > RESUME_DELAY.toNanos();
+        return monotonic.nanos() - since > RESUME_DELAY.toNanos();
     }
 
     private static boolean weakens(Intent intent) {

@@ -1,5 +1,6 @@
 package dev.quorate.manager.plan;
 
+import dev.quorate.Backoff;
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
@@ -203,9 +204,9 @@ record RestartPolicy(PlanContext context) {
         if (recent == 0) {
             return context.now();
         }
-        var pause = BACKOFF_FIRST.multipliedBy(1L << (recent - 1));
+
         var longest = hasFreeSpace(host) ? BACKOFF_MAX_WITH_SPACE : BACKOFF_MAX;
-        return starts(host).getLast().plus(pause.compareTo(longest) > 0 ? longest : pause);
+        return starts(host).getLast().plus(Backoff.doubled(BACKOFF_FIRST, recent - 1, longest));
     }
 
     private Wait backingOff(HostView host) {

@@ -1,13 +1,14 @@
 package dev.quorate.manager.state;
 
+import dev.quorate.Deadline;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.Waiting;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.concurrent.locks.LockSupport;
 
 /// The part of [LockManager] that all stores share: waiting for a lock, and asking its holder to
 /// yield.
@@ -39,7 +40,7 @@ public interface ClaimableLocks extends LockManager {
     @Override
     default HeldLock claim(Role role, String what, String user, Duration timeout)
             throws IOException, InterruptedException {
-        var begun = System.nanoTime();
+        var waited = Stopwatch.start();
         try (var _ =
                 Waiting.on(
                         "the cluster's %s lock".formatted(role.name().toLowerCase(Locale.ROOT)))) {
@@ -51,25 +52,17 @@ public interface ClaimableLocks extends LockManager {
                         throw busy;
                     }
                     var yields = holder(role).map(Holder::yields).orElse(true);
-                    var waited = Duration.ofNanos(System.nanoTime() - begun);
-                    if (waited.compareTo(yields ? longer(timeout, YIELD_MAX) : timeout) >= 0) {
+                    if (waited.reached(timeout) && (!yields || waited.reached(YIELD_MAX))) {
                         throw busy;
                     }
                     if (yields) {
                         requestYield(role, what, user);
                     }
                 }
-                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-                if (Thread.interrupted()) {
-                    throw new InterruptedException();
-                }
+                Deadline.pause(POLL_INTERVAL);
             }
         } finally {
             withdrawClaim(role);
         }
-    }
-
-    private static Duration longer(Duration one, Duration other) {
-        return one.compareTo(other) > 0 ? one : other;
     }
 }

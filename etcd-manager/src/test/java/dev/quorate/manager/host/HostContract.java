@@ -5,7 +5,7 @@ import static dev.quorate.manager.host.local.FakeMember.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.Host.LaunchSpec;
@@ -129,7 +129,9 @@ public abstract class HostContract {
     protected final void startNewMember() throws Exception {
         hosts().writeRecord(host(), identity(State.PERMITTED));
         hosts().start(host(), launch(State.PERMITTED));
-        assertThat(Await.until(TIMEOUT, () -> hosts().inspect(host()).data() == Data.PRESENT))
+        assertThat(
+                        Deadline.after(TIMEOUT)
+                                .await(() -> hosts().inspect(host()).data() == Data.PRESENT))
                 .isTrue();
     }
 

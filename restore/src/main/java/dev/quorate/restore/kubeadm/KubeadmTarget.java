@@ -1,7 +1,9 @@
 package dev.quorate.restore.kubeadm;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
@@ -32,7 +34,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -156,7 +157,7 @@ public final class KubeadmTarget implements DataTarget {
                 phase == Phase.STOP
                         ? plane.nodes()
                         : request.placements().stream().map(at -> plane.node(at.host())).toList();
-        var deadline = System.nanoTime() + options.timeout().toNanos();
+        var deadline = Deadline.after(options.timeout());
         switch (phase) {
             case STAGE -> {
                 for (var placement : report().unstaged(request)) {
@@ -282,7 +283,7 @@ public final class KubeadmTarget implements DataTarget {
         lock.check();
         var writer = journal(lock);
         writer.unplanned(Type.INTENT, step.summary, "", clock.instant());
-        var begun = System.nanoTime();
+        var begun = Stopwatch.start();
         try {
             action.run();
         } catch (OperatorException failed) {
@@ -290,11 +291,11 @@ public final class KubeadmTarget implements DataTarget {
             throw failed;
         }
         writer.unplanned(Type.DONE, step.summary, "", clock.instant());
-        var took = Duration.ofNanos(System.nanoTime() - begun);
+        var took = begun.elapsed();
         notes.accept("  ✔ %s (%s)".formatted(step.completed, Text.duration(took)));
     }
 
-    private void startEtcd(List<Node> nodes, long deadline)
+    private void startEtcd(List<Node> nodes, Deadline deadline)
             throws IOException, InterruptedException {
         onAll(
                 nodes,
@@ -303,14 +304,14 @@ public final class KubeadmTarget implements DataTarget {
                                 .startEtcd(
                                         node.etcd().dataDir(),
                                         node.etcd().joining(plane.initialCluster())));
-        var withoutQuorum = System.nanoTime();
+        var memberWait = Deadline.after(MEMBER_WAIT);
         while (true) {
             var view = cluster.observe(Duration.ofSeconds(2));
             var silent = view.voters().stream().filter(voter -> !voter.healthy()).toList();
-            var now = System.nanoTime();
+
             if (silent.size() == view.voters().size()) {
-                withoutQuorum = now;
-            } else if (silent.isEmpty() || now - withoutQuorum > MEMBER_WAIT.toNanos()) {
+                memberWait = Deadline.after(MEMBER_WAIT);
+            } else if (silent.isEmpty() || memberWait.expired()) {
                 for (var member : silent) {
                     notes.accept(
                             "warning: etcd at %s does not respond to this machine, so its data is not verified"
@@ -326,7 +327,7 @@ public final class KubeadmTarget implements DataTarget {
         }
     }
 
-    private static void startApi(Node node, long deadline)
+    private static void startApi(Node node, Deadline deadline)
             throws IOException, InterruptedException {
         node.shell().startApi();
         for (var why = node.shell().readiness(); !why.isEmpty(); why = node.shell().readiness()) {
@@ -341,9 +342,9 @@ public final class KubeadmTarget implements DataTarget {
     }
 
     /// Waits until the next probe, or fails if the deadline has passed.
-    private static void pause(long deadline, String problem, Node node, String component)
+    private static void pause(Deadline deadline, String problem, Node node, String component)
             throws InterruptedException {
-        if (System.nanoTime() - deadline > 0) {
+        if (deadline.expired()) {
             throw ErrorCode.TIMED_OUT.error(
                     problem,
                     "The restored data is installed on every node.",
@@ -352,7 +353,7 @@ public final class KubeadmTarget implements DataTarget {
                             "sh -c 'tail -n 50 /var/log/pods/kube-system_%1$s-*/%1$s/*.log'"
                                     .formatted(component)));
         }
-        TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
+        Deadline.pause(POLL_INTERVAL);
     }
 
     /// Runs an action on all nodes at once, waits for all of them, and throws the first failure.

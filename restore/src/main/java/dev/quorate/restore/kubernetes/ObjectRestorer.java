@@ -1,6 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -13,7 +13,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -260,14 +259,14 @@ public final class ObjectRestorer {
     private void create(ObjectStep step) throws IOException, InterruptedException {
         var response = post(step, false);
         // The server takes a few seconds to serve the kind of a new definition.
-        var deadline = Instant.now().plus(DEFINITION_TIMEOUT);
+        var deadline = Deadline.after(DEFINITION_TIMEOUT);
         var definition = definitions.get(ObjectRules.definition(step.key));
         var defined = definition != null && definition.action == Action.CREATED;
         while (defined
                 && response.notFound()
                 && !response.body().at("/details/kind").asString("").equals("namespaces")
-                && Instant.now().isBefore(deadline)) {
-            var _ = Await.until(Duration.ofMillis(200), () -> false);
+                && !deadline.expired()) {
+            Deadline.pause(Duration.ofMillis(200));
             response = post(step, false);
         }
         if (response.alreadyExists() && step.isDefaultAccount()) {

@@ -1,6 +1,6 @@
 package dev.quorate.restore.rescue;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -99,15 +99,15 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
         var process = builder.start();
         try {
             var changed = Files.getLastModifiedTime(database);
-            long changedAt = System.nanoTime();
+            var idle = Deadline.after(idleMax);
             while (!marked(database)) {
-                if (Await.until(POLL_INTERVAL, () -> !process.isAlive())) {
+                if (Deadline.after(POLL_INTERVAL).await(() -> !process.isAlive())) {
                     throw failed("it exited with code " + process.exitValue(), log);
                 }
                 if (!changed.equals(Files.getLastModifiedTime(database))) {
                     changed = Files.getLastModifiedTime(database);
-                    changedAt = System.nanoTime();
-                } else if (System.nanoTime() - changedAt > idleMax.toNanos()) {
+                    idle = Deadline.after(idleMax);
+                } else if (idle.expired()) {
                     throw failed("it made no progress for " + Text.duration(idleMax), log);
                 }
             }

@@ -1,5 +1,8 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.Backoff;
+import dev.quorate.Deadline;
+
 import org.jspecify.annotations.Nullable;
 
 import software.amazon.awssdk.core.ResponseInputStream;
@@ -9,9 +12,8 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /// Streams an object. If the connection breaks or ends early, the download resumes at the same
 /// offset, provided that the object has not changed.
@@ -19,7 +21,8 @@ final class S3Download extends InputStream {
     /// Receiving this much between two failures resets the failure count.
     private static final long PROGRESS_BYTES = 1 << 20;
 
-    private static final long PAUSE_MILLIS_FIRST = 100;
+    private static final Duration PAUSE_FIRST = Duration.ofMillis(100);
+    private static final Duration PAUSE_MAX = Duration.ofHours(1);
 
     private final S3Bucket bucket;
     private final String name;
@@ -109,7 +112,7 @@ final class S3Download extends InputStream {
         if (failures >= attempts) {
             throw failure;
         }
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS_FIRST << failures));
+        Deadline.park(Backoff.doubled(PAUSE_FIRST, failures, PAUSE_MAX));
         if (Thread.currentThread().isInterrupted()) {
             throw failure;
         }

@@ -1,5 +1,7 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.Backoff;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.BackupStore;
@@ -29,8 +31,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Spliterator;
 import java.util.Spliterators;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -40,7 +40,7 @@ import java.util.stream.StreamSupport;
 /// attempt. The existing object is therefore read back and compared before a conflict is reported.
 public final class S3Store implements BackupStore {
     private static final int CONFLICT_ATTEMPTS_MAX = 5;
-    private static final long CONFLICT_PAUSE_MILLIS_FIRST = 50;
+    private static final Duration CONFLICT_PAUSE = Duration.ofMillis(50);
 
     private final StoreAddress.S3 address;
     private final S3Bucket bucket;
@@ -111,8 +111,7 @@ public final class S3Store implements BackupStore {
                         return found.get();
                     }
                     // The other writer has not finished, or its object has since been deleted.
-                    LockSupport.parkNanos(
-                            TimeUnit.MILLISECONDS.toNanos(CONFLICT_PAUSE_MILLIS_FIRST << attempt));
+                    Deadline.park(Backoff.doubled(CONFLICT_PAUSE, attempt, Duration.ofSeconds(2)));
                 }
             }
         }

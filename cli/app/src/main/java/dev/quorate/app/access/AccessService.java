@@ -1,6 +1,6 @@
 package dev.quorate.app.access;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
@@ -80,7 +80,9 @@ public record AccessService(AppContext app) {
                                         "no daemon is running for " + root,
                                         ServiceStatus.START_DAEMON))
                         .pid();
-        var _ = Await.until(ADDRESS_TIMEOUT, () -> DashboardAddress.of(pid, root).isPresent());
+        var _ =
+                Deadline.after(ADDRESS_TIMEOUT)
+                        .await(() -> DashboardAddress.of(pid, root).isPresent());
         var address =
                 DashboardAddress.of(pid, root)
                         .orElse(DashboardAddress.none("the daemon has not recorded its address"));

@@ -2,9 +2,12 @@ package dev.quorate.app.automation;
 
 import static dev.quorate.manager.control.ClusterReconciler.USER;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.app.automation.RemoteProbes.Result;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition.Type;
@@ -70,9 +73,10 @@ public final class ClusterLocks {
 
     private final StateDirectory directory;
     private final RemoteProbes probes;
+    private final MonotonicClock clock;
     private final Map<String, Owned> owned = new ConcurrentHashMap<>();
     private final Set<String> leaving = ConcurrentHashMap.newKeySet();
-    private final Map<String, Long> freeSince = new HashMap<>();
+    private final Map<String, Stopwatch> freeSince = new HashMap<>();
 
     /// The clusters that this daemon has given up and that no daemon has taken since.
     private final Set<String> released = ConcurrentHashMap.newKeySet();
@@ -81,8 +85,8 @@ public final class ClusterLocks {
     private final Set<String> claimed = new HashSet<>();
 
     private final AtomicInteger claims = new AtomicInteger();
-    private Map<String, Long> failingSince = Map.of();
-    private long yieldedFailingAt = System.nanoTime() - FAILURE_BACKOFF.toNanos();
+    private Map<String, Stopwatch> failingSince = Map.of();
+    private Deadline mayClaim = Deadline.EXPIRED;
     private int daemons;
     private int share;
 
@@ -98,9 +102,10 @@ public final class ClusterLocks {
         DESTROYED
     }
 
-    public ClusterLocks(StateDirectory directory, RemoteProbes probes) {
+    public ClusterLocks(StateDirectory directory, RemoteProbes probes, MonotonicClock clock) {
         this.directory = directory;
         this.probes = probes;
+        this.clock = clock;
     }
 
     /// Computes this daemon's share, and asks for a cluster if another daemon has too many.
@@ -132,11 +137,8 @@ public final class ClusterLocks {
         share = Math.ceilDiv(taken + freeSince.size(), daemons);
         var failing = failing(reporting);
         // A cluster that has just become free may be the one that this daemon asked for.
-        var settled = freeSince.values().stream().allMatch(since -> hasPassed(TAKE_DELAY, since));
-        if (!settled
-                || claimWasOpen
-                || !available()
-                || !hasPassed(FAILURE_BACKOFF, yieldedFailingAt)) {
+        var settled = freeSince.values().stream().allMatch(since -> since.reached(TAKE_DELAY));
+        if (!settled || claimWasOpen || !available() || !mayClaim.expired()) {
             return;
         }
         for (var state : failing) {
@@ -154,11 +156,11 @@ public final class ClusterLocks {
     /// Returns the clusters whose daemon has reported for a while that it cannot do their work.
     private List<StoredClusterState> failing(List<StoredClusterState> clusters) {
         var failing = new ArrayList<StoredClusterState>();
-        var since = new HashMap<String, Long>();
+        var since = new HashMap<String, Stopwatch>();
         for (var state : clusters) {
-            long first = failingSince.getOrDefault(state.name(), System.nanoTime());
+            var first = failingSince.getOrDefault(state.name(), Stopwatch.start(clock));
             since.put(state.name(), first);
-            if (hasPassed(FAILURE_DELAY, first)) {
+            if (first.reached(FAILURE_DELAY)) {
                 failing.add(state);
             }
         }
@@ -214,7 +216,7 @@ public final class ClusterLocks {
         if (mine != null) {
             var yields = state.locks().claimant(Role.LEADER).isPresent() && unlocked(state);
             if (yields && reportsFailure(state)) {
-                yieldedFailingAt = System.nanoTime();
+                mayClaim = Deadline.after(FAILURE_BACKOFF, clock);
             }
             var keep =
                     record.state() != State.DESTROYED
@@ -233,13 +235,13 @@ public final class ClusterLocks {
             }
             return Assignment.OTHER_DAEMON;
         }
-        long free = since == null ? System.nanoTime() : since;
+        var free = since == null ? Stopwatch.start(clock) : since;
         freeSince.put(name, free);
         var wanted = claimed.contains(name) || (owned.size() < share && !released.contains(name));
         // With many free clusters, a result can wait for longer than it is fresh.
-        var probeAge = RemoteProbes.FRESH.plusNanos(System.nanoTime() - free);
+        var probeAge = RemoteProbes.FRESH.plus(free.elapsed());
         var fit = daemons == 1 || probes.fit(state, probeAge).orElse(false);
-        var due = fit ? wanted || hasPassed(TAKE_DELAY, free) : hasPassed(UNFIT_TAKE_DELAY, free);
+        var due = fit ? wanted || free.reached(TAKE_DELAY) : free.reached(UNFIT_TAKE_DELAY);
         // A claim that is still waiting would make the new holder yield at once.
         if (reachable(state, probeAge)
                 && due
@@ -267,10 +269,6 @@ public final class ClusterLocks {
             }
             return Assignment.NO_DAEMON;
         }
-    }
-
-    private static boolean hasPassed(Duration delay, long since) {
-        return System.nanoTime() - since > delay.toNanos();
     }
 
     private boolean available() {

@@ -1,5 +1,6 @@
 package dev.quorate.app.automation;
 
+import dev.quorate.Stopwatch;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.LiveStatus.Probe;
@@ -39,14 +40,10 @@ public final class RemoteProbes {
     private final Set<String> inProgress = ConcurrentHashMap.newKeySet();
     private final Map<String, StoreProbe> stores = new ConcurrentHashMap<>();
 
-    private record StoreProbe(Future<Boolean> result, long nanos) {}
+    private record StoreProbe(Future<Boolean> result, Stopwatch age) {}
 
     /// @param problem why this machine cannot use the cluster
-    public record Result(Optional<Probe> probe, Optional<String> problem, long nanos) {
-        boolean newerThan(Duration age) {
-            return System.nanoTime() - nanos < age.toNanos();
-        }
-    }
+    public record Result(Optional<Probe> probe, Optional<String> problem, Stopwatch age) {}
 
     public RemoteProbes(StateDirectory directory, InstantSource clock) {
         this.directory = directory;
@@ -56,7 +53,8 @@ public final class RemoteProbes {
     /// Returns the last result without waiting, and starts a probe if the result is too old.
     public Optional<Result> last(String cluster, Duration maxAge) {
         var last = Optional.ofNullable(results.get(cluster));
-        if (last.filter(result -> result.newerThan(maxAge)).isEmpty() && inProgress.add(cluster)) {
+        if (last.filter(result -> !result.age().reached(maxAge)).isEmpty()
+                && inProgress.add(cluster)) {
             Thread.ofVirtual().name("probe-" + cluster).start(() -> refresh(cluster));
         }
         return last;
@@ -65,7 +63,8 @@ public final class RemoteProbes {
     /// As [#last], but returns no result that is too old, and repeats a failed probe sooner.
     Optional<Result> recent(String cluster, Duration maxAge) {
         var failed = Optional.ofNullable(results.get(cluster)).flatMap(Result::problem).isPresent();
-        return last(cluster, failed ? FRESH : maxAge).filter(result -> result.newerThan(maxAge));
+        return last(cluster, failed ? FRESH : maxAge)
+                .filter(result -> !result.age().reached(maxAge));
     }
 
     /// Returns whether this machine reaches a quorum, the hosts of the running members and the
@@ -82,11 +81,9 @@ public final class RemoteProbes {
             return members;
         }
         var store = stores.get(state.name());
-        if (store == null
-                || (store.result().isDone()
-                        && System.nanoTime() - store.nanos() > maxAge.toNanos())) {
+        if (store == null || (store.result().isDone() && store.age().reached(maxAge))) {
             var probe = new FutureTask<>(() -> seesBackups(state));
-            stores.put(state.name(), new StoreProbe(probe, System.nanoTime()));
+            stores.put(state.name(), new StoreProbe(probe, Stopwatch.start()));
             Thread.ofVirtual().name("store-probe-" + state.name()).start(probe);
             return Optional.empty();
         }
@@ -119,7 +116,7 @@ public final class RemoteProbes {
             results.put(name, probe(name));
         } catch (IOException | RuntimeException failed) {
             var problem = Optional.of(Errors.toOperatorException(failed).problem());
-            results.put(name, new Result(Optional.empty(), problem, System.nanoTime()));
+            results.put(name, new Result(Optional.empty(), problem, Stopwatch.start()));
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } finally {
@@ -138,7 +135,7 @@ public final class RemoteProbes {
                     view.answers().isEmpty()
                             ? Optional.of("no member is responding" + view.endpointProblem())
                             : Optional.empty(),
-                    System.nanoTime());
+                    Stopwatch.start());
         } finally {
             running.release();
         }

@@ -1,5 +1,6 @@
 package dev.quorate.app.automation;
 
+import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
@@ -43,7 +44,7 @@ public final class SecondaryCopier {
     private final StoredClusterState state;
     private final Map<StoredObject, String> rejected = new HashMap<>();
     private Set<LogCatalog.Entry> redundant = Set.of();
-    private long cleanedNanos = System.nanoTime();
+    private Deadline cleanupDue = Deadline.after(MergedSegmentCleaner.EVERY);
 
     public SecondaryCopier(AutomationService automation, StoredClusterState state) {
         this.automation = automation;
@@ -82,8 +83,8 @@ public final class SecondaryCopier {
 
     /// Repeats a long copy at once, because its lag already exceeds the interval.
     private boolean catchUp(StoreAddress to) throws IOException, InterruptedException {
-        long start = System.nanoTime();
-        return copy(to) && (System.nanoTime() - start < INTERVAL.toNanos() || copy(to));
+        var next = Deadline.after(INTERVAL);
+        return copy(to) && (!next.expired() || copy(to));
     }
 
     /// @return whether all holds were compared, without which retention must not run
@@ -123,7 +124,7 @@ public final class SecondaryCopier {
                         .filter(tried ->
                                 status.prunedAt().isBefore(tried) || status.prunedAt().isAfter(now))
                         .isPresent();
-        if (!prune && System.nanoTime() - cleanedNanos < MergedSegmentCleaner.EVERY.toNanos()) {
+        if (!prune && !cleanupDue.expired()) {
             return;
         }
         try (var store = ClusterStore.open(automation.directory(), cluster, Optional.of(address))) {
@@ -138,7 +139,7 @@ public final class SecondaryCopier {
                                 .run(this::gate);
                 save(status.pruned(now, ""));
             } else {
-                cleanedNanos = System.nanoTime();
+                cleanupDue = Deadline.after(MergedSegmentCleaner.EVERY);
                 rejected.clear();
                 redundant =
                         new MergedSegmentCleaner(store.log(cluster), this::gate, state.scratch())

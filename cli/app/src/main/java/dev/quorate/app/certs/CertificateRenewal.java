@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.ClusterPki;
@@ -87,7 +88,7 @@ public final class CertificateRenewal {
             Consumer<String> progress,
             InstantSource clock)
             throws IOException, InterruptedException {
-        var start = System.nanoTime();
+        var start = Stopwatch.start();
         var records = cluster.state().journal();
         var killed =
                 records.operations().stream()
@@ -110,12 +111,7 @@ public final class CertificateRenewal {
                         .close("superseded by: " + request.command(), clock.instant());
             }
             journal.close(result, clock.instant());
-            return new Result(
-                    journal.id(),
-                    cluster.name(),
-                    steps,
-                    result,
-                    Duration.ofNanos(System.nanoTime() - start));
+            return new Result(journal.id(), cluster.name(), steps, result, start.elapsed());
         } catch (OperatorException | IOException problem) {
             journal.close("failed: " + problem.getMessage(), clock.instant());
             throw problem;
@@ -126,7 +122,7 @@ public final class CertificateRenewal {
     }
 
     private List<Step> run(RenewalPlan plan) throws IOException, InterruptedException {
-        var start = System.nanoTime();
+        var start = Stopwatch.start();
         var steps = new ArrayList<Step>();
         var endpoints = TlsEndpoint.of(cluster, _ -> {});
         for (var planned : plan.members()) {
@@ -166,10 +162,10 @@ public final class CertificateRenewal {
             throws IOException, InterruptedException {
         var step = "renew " + certificates;
         lock.check();
-        var start = System.nanoTime();
+        var start = Stopwatch.start();
         journal.unplanned(Type.INTENT, step, reason, clock.instant());
         var problem = attempt(step, work);
-        var took = Duration.ofNanos(System.nanoTime() - start);
+        var took = start.elapsed();
         var result = problem.map(cause -> "done, not verified: " + cause).orElse("done");
         journal.unplanned(
                 Type.DONE, step, problem.isEmpty() ? "verified" : result, clock.instant());
@@ -195,8 +191,8 @@ public final class CertificateRenewal {
         }
     }
 
-    private void checkTime(long startNanos) {
-        if (System.nanoTime() - startNanos > timeout.toNanos()) {
+    private void checkTime(Stopwatch start) {
+        if (start.reached(timeout)) {
             throw ErrorCode.TIMED_OUT.error(
                     "certificate renewal timed out after %s".formatted(Text.duration(timeout)),
                     "Completed renewals are kept. The remaining certificates were not changed.",

@@ -1,5 +1,6 @@
 package dev.quorate.app.certs;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.certs.ServedCertificate.Match;
@@ -12,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 
 /// Uses TLS handshakes to verify which certificates the members serve.
 record ServedCertificateCheck(Cluster cluster) {
@@ -81,7 +81,7 @@ record ServedCertificateCheck(Cluster cluster) {
     ///   the deadline
     private boolean listens(TlsEndpoint endpoint, Condition condition)
             throws IOException, InterruptedException {
-        var start = System.nanoTime();
+        var deadline = Deadline.after(DEADLINE);
         while (true) {
             var handshake = endpoint.probe(cluster.pki(), DEADLINE);
             if (handshake instanceof HandshakeResult.Refused
@@ -93,11 +93,11 @@ record ServedCertificateCheck(Cluster cluster) {
             if (condition.holds(endpoint, handshake)) {
                 return true;
             }
-            if (System.nanoTime() - start > DEADLINE.toNanos()) {
+            if (deadline.expired()) {
                 throw notServed(endpoint, handshake);
             }
             // A handshake can fail if etcd reads the files while they are being replaced.
-            LockSupport.parkNanos(INTERVAL.toNanos());
+            Deadline.pause(INTERVAL);
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.quorate.app.maintenance;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
@@ -61,9 +61,8 @@ public record DefragService(AppContext app) {
         }
         var clusterId = "%016x".formatted(view.membership().orElseThrow().clusterId());
         try (var _ = progress.task("Waiting for the archive to reach revision " + revision)) {
-            Await.until(
-                    ARCHIVE_WAIT,
-                    () ->
+            Deadline.after(ARCHIVE_WAIT)
+                    .await(() ->
                             archived(cluster, clusterId) >= revision
                                     || ArchiverHeartbeat.read(cluster.state())
                                             .filter(archiver ->

@@ -1,6 +1,6 @@
 package dev.quorate.app.maintenance;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.app.maintenance.LoadTestResult.Latency;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -102,7 +102,7 @@ final class Workload {
     /// Reads every key back and returns the measurements.
     LoadTestResult verify(LoadTestService.Plan plan, Sent sent, Optional<String> stoppedLeader)
             throws EtcdException, IOException, InterruptedException {
-        Await.until(DEADLINE, () -> events.count() >= puts.count());
+        Deadline.after(DEADLINE).await(() -> events.count() >= puts.count());
         events.failed().set(Math.max(0, puts.count() - events.count()));
         var ledger = sent.ledger();
         for (var i = 0; i < KEYS; i++) {

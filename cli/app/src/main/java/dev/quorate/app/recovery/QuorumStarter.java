@@ -1,5 +1,6 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.Deadline;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
@@ -76,7 +77,7 @@ public record QuorumStarter(AppContext app, Cluster cluster, ProgressListener pr
     }
 
     private boolean awaitElection() throws IOException, InterruptedException {
-        var deadline = System.nanoTime() + ELECTION.toNanos();
+        var deadline = Deadline.after(ELECTION);
         while (true) {
             var view = cluster.observe(AppContext.PROBE_TIMEOUT);
             var alive =
@@ -86,9 +87,7 @@ public record QuorumStarter(AppContext app, Cluster cluster, ProgressListener pr
                                             || host.unreadable()
                                             || host.answered().isPresent())
                             .count();
-            if (hasQuorum(view)
-                    || alive <= cluster.spec().members() / 2
-                    || System.nanoTime() - deadline > 0) {
+            if (hasQuorum(view) || alive <= cluster.spec().members() / 2 || deadline.expired()) {
                 return hasQuorum(view);
             }
         }

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.ClusterStore;
@@ -30,7 +32,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
 
 /// Writes, enables and starts the daemon's systemd unit, and checks that the daemon works there.
 public record DaemonInstaller(AppContext app) {
@@ -245,7 +246,7 @@ public record DaemonInstaller(AppContext app) {
     }
 
     private void awaitContact(Duration timeout) throws IOException, InterruptedException {
-        var begun = System.nanoTime();
+        var begun = Stopwatch.start();
         var notFailingAt = Duration.ZERO;
         while (true) {
             var properties =
@@ -259,7 +260,7 @@ public record DaemonInstaller(AppContext app) {
                                     .findFirst()
                                     .orElse("=")
                                     .split("=", 2)[1]);
-            var elapsed = Duration.ofNanos(System.nanoTime() - begun);
+            var elapsed = begun.elapsed();
             notFailingAt = status.isFailing() ? notFailingAt : elapsed;
             if (!properties.contains("ActiveState=active")) {
                 throw failure("the daemon exited after it had started");
@@ -272,7 +273,7 @@ public record DaemonInstaller(AppContext app) {
                         "the daemon is not ready after %s: %s"
                                 .formatted(Text.duration(timeout), status.detail()));
             }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            Deadline.pause(POLL_INTERVAL);
         }
     }
 

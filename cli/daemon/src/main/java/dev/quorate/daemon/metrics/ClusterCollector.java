@@ -1,5 +1,6 @@
 package dev.quorate.daemon.metrics;
 
+import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.automation.StoreProbeResult;
@@ -62,7 +63,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     private static final Duration START_TIMEOUT = Duration.ofSeconds(3);
 
-    private final long created = System.nanoTime();
+    private final Deadline startup = Deadline.after(START_TIMEOUT);
     private final StoredClusterState state;
     private final InstantSource clock;
     private final DurationHistogram probeDurations = new DurationHistogram();
@@ -71,7 +72,7 @@ public final class ClusterCollector implements ReconcileListener {
     private Optional<ReconcileStatus> decision = Optional.empty();
     private List<Operation> operations = List.of();
     private List<Usable> certificates = List.of();
-    private long certificatesRead = System.nanoTime() - CERTIFICATE_READ_INTERVAL.toNanos();
+    private Deadline certificatesDue = Deadline.EXPIRED;
     private Optional<StoreProbeResult> store = Optional.empty();
     private Instant storeProbedAt;
     private long reconcileErrors;
@@ -110,7 +111,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     /// Uses the monotonic clock, so that a wall-clock jump cannot postpone the next read.
     private synchronized boolean due() {
-        return System.nanoTime() - certificatesRead >= CERTIFICATE_READ_INTERVAL.toNanos();
+        return certificatesDue.expired();
     }
 
     private synchronized List<Usable> certificates() {
@@ -121,7 +122,7 @@ public final class ClusterCollector implements ReconcileListener {
     private List<Usable> readCertificates(ClusterSpec spec) {
         var now = clock.instant();
         synchronized (this) {
-            certificatesRead = System.nanoTime();
+            certificatesDue = Deadline.after(CERTIFICATE_READ_INTERVAL);
         }
         try {
             return CertificateValidity.read(spec, ClusterPki.open(state.pki()), now);
@@ -144,7 +145,7 @@ public final class ClusterCollector implements ReconcileListener {
     @Override
     public synchronized void read(List<Operation> journal) {
         operations = List.copyOf(journal);
-        certificatesRead = System.nanoTime() - CERTIFICATE_READ_INTERVAL.toNanos();
+        certificatesDue = Deadline.EXPIRED;
     }
 
     /// Counts a failed reconcile pass.
@@ -206,8 +207,7 @@ public final class ClusterCollector implements ReconcileListener {
     /// Returns whether the first probes of the cluster and its backup store are still expected to
     /// finish.
     public synchronized boolean starting() {
-        return (!probed() || store.isEmpty())
-                && System.nanoTime() - created < START_TIMEOUT.toNanos();
+        return (!probed() || store.isEmpty()) && !startup.expired();
     }
 
     synchronized boolean probed() {

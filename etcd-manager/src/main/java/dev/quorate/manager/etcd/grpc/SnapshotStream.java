@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Deadline;
 import dev.quorate.Text;
 import dev.quorate.Waiting;
 import dev.quorate.manager.etcd.Endpoint;
@@ -76,16 +77,16 @@ final class SnapshotStream {
             throws EtcdException, IOException, InterruptedException, StatusException {
         var written = 0L;
         var remaining = Long.MAX_VALUE;
-        var progressAt = System.nanoTime();
-        for (var message = read(call, progressAt, written);
+        var idle = Deadline.after(idleDeadline);
+        for (var message = read(call, idle, written);
                 message != null;
-                message = read(call, progressAt, written)) {
+                message = read(call, idle, written)) {
             remaining = message.getRemainingBytes();
             var blob = message.getBlob();
             if (!blob.isEmpty()) {
                 blob.writeTo(sink);
                 written += blob.size();
-                progressAt = System.nanoTime();
+                idle = Deadline.after(idleDeadline);
             }
         }
         if (written == 0 || remaining != 0) {
@@ -98,9 +99,9 @@ final class SnapshotStream {
     }
 
     private @Nullable SnapshotResponse read(
-            BlockingClientCall<?, SnapshotResponse> call, long progressAt, long written)
+            BlockingClientCall<?, SnapshotResponse> call, Deadline idle, long written)
             throws EtcdException, InterruptedException, StatusException {
-        var left = idleDeadline.toNanos() - (System.nanoTime() - progressAt);
+        var left = idle.remainingNanos();
         try (var _ = Waiting.on("a snapshot from etcd at " + endpoint)) {
             if (left > 0) {
                 return call.read(left, TimeUnit.NANOSECONDS);

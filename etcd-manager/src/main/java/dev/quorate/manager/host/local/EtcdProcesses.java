@@ -1,6 +1,6 @@
 package dev.quorate.manager.host.local;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,9 +18,8 @@ public record EtcdProcesses(Path directory) {
     /// @return whether all of them exited before the deadline
     public boolean killAll(Duration deadline) throws IOException, InterruptedException {
         var processes = new ProcessTable();
-        return Await.until(
-                deadline,
-                () -> {
+        return Deadline.after(deadline)
+                .await(() -> {
                     var left = processes.workingIn(directory);
                     left.forEach(entry -> kill(entry, processes));
                     return left.isEmpty();

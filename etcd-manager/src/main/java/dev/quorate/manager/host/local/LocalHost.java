@@ -1,6 +1,6 @@
 package dev.quorate.manager.host.local;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -280,7 +280,7 @@ public final class LocalHost implements Hosts {
     /// Waits for a start guard left behind by a manager that died. It will shortly become the
     /// member or exit.
     private void awaitGuard(MemberPaths paths) throws IOException, InterruptedException {
-        if (!Await.until(GUARD_TIMEOUT, () -> processes.guard(paths).isEmpty())) {
+        if (!Deadline.after(GUARD_TIMEOUT).await(() -> processes.guard(paths).isEmpty())) {
             throw ErrorCode.TIMED_OUT.error(
                     "the start guard for %s has not finished after %s; the disk may be hanging"
                             .formatted(paths.dataDir(), Text.duration(GUARD_TIMEOUT)),
@@ -301,7 +301,7 @@ public final class LocalHost implements Hosts {
                 handle.get().destroy();
             }
         }
-        return Await.until(timeout, () -> processes.hasEnded(member));
+        return Deadline.after(timeout).await(() -> processes.hasEnded(member));
     }
 
     /// Uses `File`, which queries only this path. `FileStore` first reads the whole mount table,

@@ -1,6 +1,6 @@
 package dev.quorate.manager.host.local;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -81,9 +81,8 @@ final class StartGuard {
         var process = spawn(paths, launch);
         var binary = launch.binary().toString();
         var settled =
-                Await.until(
-                        TIMEOUT,
-                        () ->
+                Deadline.after(TIMEOUT)
+                        .await(() ->
                                 !process.isAlive()
                                         || processes
                                                 .read(process.pid())

@@ -1,12 +1,12 @@
 package dev.quorate.manager.host.ssh;
 
+import dev.quorate.Deadline;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 
 /// Remembers the hosts that did not answer in time, so that each costs one timeout and not one per
 /// inspection. One background thread per host tries again until the host answers or no caller asks
@@ -22,7 +22,7 @@ final class Outages implements AutoCloseable {
     private final Map<HostSpec, Outage> outages = new ConcurrentHashMap<>();
     private final Map<HostSpec, Rejection> rejections = new ConcurrentHashMap<>();
 
-    private record Rejection(SshException error, long atNanos) {}
+    private record Rejection(SshException error, Deadline retry) {}
 
     /// A call that shows whether the host answers again.
     interface Attempt {
@@ -35,13 +35,12 @@ final class Outages implements AutoCloseable {
     /// @throws IOException the last error, if the host has not answered since
     void requireNone(HostSpec host, Duration deadline) throws IOException {
         var rejection = rejections.get(host);
-        if (rejection != null
-                && System.nanoTime() - rejection.atNanos() < LOGIN_RETRY_DELAY.toNanos()) {
+        if (rejection != null && !rejection.retry().expired()) {
             throw rejection.error();
         }
         var outage = outages.get(host);
         if (outage != null && (outage.confirmed || deadline.compareTo(outage.missed) <= 0)) {
-            outage.askedAt = System.nanoTime();
+            outage.unused = Deadline.after(UNUSED_MAX);
             throw outage.error;
         }
     }
@@ -49,7 +48,7 @@ final class Outages implements AutoCloseable {
     /// Records a failure, if it takes time or must not be repeated soon.
     void report(HostSpec host, IOException error, Duration deadline, Attempt attempt) {
         if (error instanceof SshException failed && failed.isRejection()) {
-            rejections.put(host, new Rejection(failed, System.nanoTime()));
+            rejections.put(host, new Rejection(failed, Deadline.after(LOGIN_RETRY_DELAY)));
         } else if (isSlow(error)) {
             var outage = new Outage(host, error, deadline, attempt);
             var known = outages.putIfAbsent(host, outage);
@@ -75,7 +74,7 @@ final class Outages implements AutoCloseable {
         private volatile IOException error;
         private volatile Duration missed;
         private volatile boolean confirmed;
-        private volatile long askedAt = System.nanoTime();
+        private volatile Deadline unused = Deadline.after(UNUSED_MAX);
 
         Outage(HostSpec host, IOException error, Duration missed, Attempt attempt) {
             this.missed = missed;
@@ -86,9 +85,8 @@ final class Outages implements AutoCloseable {
                             .name("ssh-reconnect")
                             .unstarted(() -> {
                                 try {
-                                    while (System.nanoTime() - askedAt < UNUSED_MAX.toNanos()
-                                            && persists(attempt)) {
-                                        LockSupport.parkNanos(RETRY_DELAY.toNanos());
+                                    while (!unused.expired() && persists(attempt)) {
+                                        Deadline.park(RETRY_DELAY);
                                     }
                                 } finally {
                                     outages.remove(host);

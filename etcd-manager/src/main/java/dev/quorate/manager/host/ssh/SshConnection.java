@@ -3,6 +3,7 @@ package dev.quorate.manager.host.ssh;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import dev.quorate.Deadline;
 import dev.quorate.Waiting;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
@@ -174,7 +175,7 @@ public final class SshConnection {
             Duration deadline,
             Optional<Path> outputFile)
             throws IOException, InterruptedException {
-        var begun = System.nanoTime();
+        var end = Deadline.after(deadline);
         Process process;
         try {
             var builder = new ProcessBuilder(local ? List.of("/bin/sh", "-c", COMMAND) : command());
@@ -201,7 +202,7 @@ public final class SshConnection {
                 ended = process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
                 drain(process.getInputStream(), out);
                 drain(process.getErrorStream(), err);
-            } while (!ended && System.nanoTime() - begun < deadline.toNanos());
+            } while (!ended && !end.expired());
             var log = err.toString(UTF_8);
             var output =
                     outputFile.isPresent()

@@ -1,5 +1,6 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.certs.Tls;
@@ -64,7 +65,7 @@ final class Download {
 
     private void copy(InputStream in, long length, OutputStream out, long bytesMax)
             throws IOException {
-        var deadline = System.nanoTime() + TOTAL_LIMIT.toNanos();
+        var deadline = Deadline.after(TOTAL_LIMIT);
         var buffer = new byte[1 << 16];
         long done = 0;
         for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
@@ -72,7 +73,7 @@ final class Download {
             if (done > bytesMax) {
                 throw new IOException("%s is larger than %d bytes".formatted(address, bytesMax));
             }
-            if (System.nanoTime() - deadline > 0) {
+            if (deadline.expired()) {
                 throw new IOException(
                         "download of %s timed out after %s"
                                 .formatted(address, Text.duration(TOTAL_LIMIT)));

@@ -1,6 +1,6 @@
 package dev.quorate.manager.state.etcd;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -130,9 +130,8 @@ final class LeaseLocks {
         var user = System.getProperty("user.name");
         var taken = new ArrayList<Held>();
         try {
-            Await.until(
-                    MUTEX_TIMEOUT,
-                    () -> {
+            Deadline.after(MUTEX_TIMEOUT)
+                    .await(() -> {
                         if (session.read(key).isEmpty()) {
                             var mine =
                                     Holder.self(

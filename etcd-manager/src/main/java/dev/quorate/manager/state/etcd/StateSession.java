@@ -1,5 +1,6 @@
 package dev.quorate.manager.state.etcd;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.etcd.EtcdException;
@@ -22,7 +23,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 
 /// A process's connection to the state cluster, its lease, and its optional copy of the keys.
@@ -48,8 +48,8 @@ final class StateSession implements AutoCloseable {
     private volatile boolean closed;
     private int connections;
 
-    /// The [System#nanoTime] until which etcd counts as full, after it has refused a write.
-    private volatile long fullUntil = System.nanoTime();
+    /// The time until which etcd counts as full, after it has refused a write.
+    private volatile Deadline fullUntil = Deadline.EXPIRED;
 
     private interface Call<T> {
         T on(PrefixClient client) throws EtcdException, InterruptedException;
@@ -92,9 +92,7 @@ final class StateSession implements AutoCloseable {
                 .daemon()
                 .name(name)
                 .start(() -> {
-                    for (LockSupport.parkNanos(TICK.toNanos());
-                            !closed;
-                            LockSupport.parkNanos(TICK.toNanos())) {
+                    for (Deadline.park(TICK); !closed; Deadline.park(TICK)) {
                         try {
                             task.run();
                         } catch (RuntimeException failed) {
@@ -140,7 +138,7 @@ final class StateSession implements AutoCloseable {
         Thread.ofVirtual()
                 .start(() -> {
                     // Calls in progress may still succeed.
-                    LockSupport.parkNanos(RENEWAL_DEADLINE.toNanos());
+                    Deadline.park(RENEWAL_DEADLINE);
                     previous.close();
                 });
         if (closed) {
@@ -159,7 +157,7 @@ final class StateSession implements AutoCloseable {
     Optional<String> problem() {
         return Optional.ofNullable(outage)
                 .map(EtcdException::getMessage)
-                .or(() -> Optional.of(FULL).filter(_ -> fullUntil - System.nanoTime() > 0));
+                .or(() -> Optional.of(FULL).filter(_ -> !fullUntil.expired()));
     }
 
     /// Runs a write that needs the lease. A new lease replaces one that has expired.
@@ -249,7 +247,7 @@ final class StateSession implements AutoCloseable {
             return result;
         } catch (EtcdException failed) {
             if (String.valueOf(failed.getMessage()).contains(FULL)) {
-                fullUntil = System.nanoTime() + TICK.multipliedBy(5).toNanos();
+                fullUntil = Deadline.after(TICK.multipliedBy(5));
             }
             throw settings.failure(failed, opened);
         } catch (InterruptedException interrupted) {

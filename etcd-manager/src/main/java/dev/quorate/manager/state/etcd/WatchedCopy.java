@@ -1,5 +1,6 @@
 package dev.quorate.manager.state.etcd;
 
+import dev.quorate.Deadline;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 import dev.quorate.manager.etcd.grpc.PrefixClient;
@@ -61,9 +62,9 @@ final class WatchedCopy {
 
     /// Returns whether the copy has reached a revision before the timeout.
     synchronized boolean await(long wanted, Duration timeout) throws InterruptedException {
-        long end = System.nanoTime() + timeout.toNanos();
-        while (revision < wanted && !broken && end - System.nanoTime() > 0) {
-            TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+        var deadline = Deadline.after(timeout);
+        while (revision < wanted && !broken && !deadline.expired()) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline.remainingNanos());
         }
         return revision >= wanted;
     }

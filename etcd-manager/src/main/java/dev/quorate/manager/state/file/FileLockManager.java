@@ -1,5 +1,6 @@
 package dev.quorate.manager.state.file;
 
+import dev.quorate.Deadline;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ProcessStart;
 import dev.quorate.manager.json.RecordFile;
@@ -149,9 +150,9 @@ public record FileLockManager(Path directory, EpochSource past) implements Claim
         if (beat.isEmpty() || fresh(beat.get())) {
             return beat.isPresent();
         }
-        var begun = System.nanoTime();
-        while (System.nanoTime() - begun < STALE_HEARTBEAT_WAIT.toNanos()) {
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        var deadline = Deadline.after(STALE_HEARTBEAT_WAIT);
+        while (!deadline.expired()) {
+            Deadline.park(POLL_INTERVAL);
             if (!heartbeat(role, holder.epoch()).equals(beat)) {
                 return true;
             }
@@ -282,7 +283,7 @@ public record FileLockManager(Path directory, EpochSource past) implements Claim
 
         private void beat() {
             while (!ended) {
-                LockSupport.parkNanos(HEARTBEAT.toNanos());
+                Deadline.park(HEARTBEAT);
                 try {
                     Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
                 } catch (IOException missed) {

@@ -2,7 +2,7 @@ package dev.quorate.manager.host.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
@@ -101,9 +101,8 @@ public final class FakeMember implements AutoCloseable {
 
     public void awaitData() throws IOException, InterruptedException {
         assertThat(
-                        Await.until(
-                                TIMEOUT,
-                                () ->
+                        Deadline.after(TIMEOUT)
+                                .await(() ->
                                         DataDirInspector.of(paths.member())
                                                 == HostFacts.Data.PRESENT))
                 .isTrue();

@@ -3,7 +3,7 @@ package dev.quorate.manager.host.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.Device;
 import dev.quorate.manager.host.HostFacts;
@@ -258,12 +258,11 @@ class LocalHostTest {
         var log = member.paths.log();
         var before = Files.size(log);
         var fifo = member.paths.dataDir().resolveSibling("data dir.fifo");
-        assertThat(Await.until(FakeMember.TIMEOUT, () -> Files.exists(fifo))).isTrue();
+        assertThat(Deadline.after(FakeMember.TIMEOUT).await(() -> Files.exists(fifo))).isTrue();
         Files.writeString(fifo, line + "\n", StandardOpenOption.WRITE);
         assertThat(
-                        Await.until(
-                                FakeMember.TIMEOUT,
-                                () -> Files.size(log) == before + line.length() + 1))
+                        Deadline.after(FakeMember.TIMEOUT)
+                                .await(() -> Files.size(log) == before + line.length() + 1))
                 .isTrue();
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.Device;
@@ -204,7 +204,7 @@ class QuarantineTest {
                                 "--data-dir=" + member.paths.dataDir())
                         .start();
         try {
-            assertThat(Await.until(FakeMember.TIMEOUT, member::isRunning)).isTrue();
+            assertThat(Deadline.after(FakeMember.TIMEOUT).await(member::isRunning)).isTrue();
 
             assertThat(assertInUse(() -> member.local.quarantine(member.host, "replaced")))
                     .isEqualTo("quorate member stop prod-h1 -c prod");
@@ -305,9 +305,9 @@ class QuarantineTest {
                         .start();
         try {
             assertThat(
-                            Await.until(
-                                    FakeMember.TIMEOUT,
-                                    () -> new ProcessTable().etcdOn(quarantined).isPresent()))
+                            Deadline.after(FakeMember.TIMEOUT)
+                                    .await(() ->
+                                            new ProcessTable().etcdOn(quarantined).isPresent()))
                     .isTrue();
 
             assertInUse(() ->

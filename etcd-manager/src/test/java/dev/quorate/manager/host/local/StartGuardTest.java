@@ -3,7 +3,7 @@ package dev.quorate.manager.host.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -62,7 +62,7 @@ class StartGuardTest {
         var permitted = FakeMember.identity(State.PERMITTED);
         member.local.writeRecord(member.host, permitted);
         member.local.start(member.host, member.launchSpec(permitted, "exit 0"));
-        assertThat(Await.until(FakeMember.TIMEOUT, () -> !member.isRunning())).isTrue();
+        assertThat(Deadline.after(FakeMember.TIMEOUT).await(() -> !member.isRunning())).isTrue();
         assertThat(member.paths.member()).doesNotExist();
 
         assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.DATA_LOST);
@@ -236,7 +236,7 @@ class StartGuardTest {
         member.permitAndStart();
         var first = member.running().pid();
         ProcessHandle.of(first).orElseThrow().destroyForcibly();
-        assertThat(Await.until(FakeMember.TIMEOUT, () -> !member.isRunning())).isTrue();
+        assertThat(Deadline.after(FakeMember.TIMEOUT).await(() -> !member.isRunning())).isTrue();
 
         member.local.start(member.host, member.launchSpec(State.STARTED));
 
@@ -313,11 +313,10 @@ class StartGuardTest {
                 member.launchSpec(
                         FakeMember.identity(State.PERMITTED), "echo no such flag; exit 2"));
 
-        assertThat(Await.until(FakeMember.TIMEOUT, () -> !member.isRunning())).isTrue();
+        assertThat(Deadline.after(FakeMember.TIMEOUT).await(() -> !member.isRunning())).isTrue();
         assertThat(
-                        Await.until(
-                                FakeMember.TIMEOUT,
-                                () ->
+                        Deadline.after(FakeMember.TIMEOUT)
+                                .await(() ->
                                         member.local
                                                 .inspect(member.host)
                                                 .logTail()

@@ -3,7 +3,7 @@ package dev.quorate.manager.host.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.HostFacts;
 
@@ -260,15 +260,15 @@ class StopTest {
                         .directory(member.paths.parent().toFile())
                         .start();
         try {
-            assertThat(Await.until(FakeMember.TIMEOUT, member::isRunning)).isTrue();
+            assertThat(Deadline.after(FakeMember.TIMEOUT).await(member::isRunning)).isTrue();
             assertThat(member.running().pid()).isEqualTo(process.pid());
         } finally {
             process.destroyForcibly();
         }
     }
 
-    private static void awaitTrue(Await.Condition condition) throws Exception {
-        assertThat(Await.until(FakeMember.TIMEOUT, condition)).isTrue();
+    private static void awaitTrue(Deadline.Condition condition) throws Exception {
+        assertThat(Deadline.after(FakeMember.TIMEOUT).await(condition)).isTrue();
     }
 
     private static String stateOf(long pid) throws IOException {
