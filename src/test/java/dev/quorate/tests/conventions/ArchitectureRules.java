@@ -251,7 +251,7 @@ final class ArchitectureRules {
                                                         + "."
                                                         + access.getName())
                                                 .matches(
-                                                        "System\\.nanoTime|LockSupport\\.park.*|TimeUnit\\.sleep")));
+                                                        "System\\.nanoTime|LockSupport\\.park(Nanos|Until)|TimeUnit\\.sleep")));
     }
 
     private static ArchRule planUsesOnlyValues() {

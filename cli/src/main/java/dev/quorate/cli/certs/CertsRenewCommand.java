@@ -1,9 +1,8 @@
 package dev.quorate.cli.certs;
 
 import dev.quorate.Text;
-import dev.quorate.app.certs.CertificateRenewal;
 import dev.quorate.app.certs.CertificateService;
-import dev.quorate.app.certs.RenewalPlan;
+import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
@@ -17,6 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.util.List;
 
 /// Renews member certificates and Quorate's client certificate.
 @Command(
@@ -60,12 +60,12 @@ public final class CertsRenewCommand extends BaseCommand {
                     change.dryRun
                             ? service.preview(cluster, request)
                             : service.plan(cluster, request, terminal);
-            var plan = planned.plan();
+            var plan = planned.steps();
             planned.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
             var complete = planned.skippedHosts().isEmpty();
             if (change.dryRun || plan.isEmpty()) {
                 terminal.print(
-                        plan.preview(cluster.name(), all), output.format, _ -> printDryRun(plan));
+                        planned.preview(cluster.name()), output.format, _ -> printDryRun(plan));
             } else {
                 printPlan(plan);
                 terminal.confirm(change, "Renew these certificates");
@@ -77,13 +77,12 @@ public final class CertsRenewCommand extends BaseCommand {
         }
     }
 
-    private void printPlan(RenewalPlan plan) {
+    private void printPlan(List<CertificateService.PlannedStep> plan) {
         terminal().note("Plan: certs renew");
-        plan.steps()
-                .forEach(step -> terminal().note("  %s: %s".formatted(step.step(), step.reason())));
+        plan.forEach(step -> terminal().note("  %s: %s".formatted(step.step(), step.reason())));
     }
 
-    private void printDryRun(RenewalPlan plan) {
+    private void printDryRun(List<CertificateService.PlannedStep> plan) {
         if (plan.isEmpty()) {
             terminal()
                     .data(
@@ -95,13 +94,13 @@ public final class CertsRenewCommand extends BaseCommand {
         }
     }
 
-    private void printResult(CertificateRenewal.Result result) {
+    private void printResult(ChangeResult result) {
         terminal()
                 .data(
                         "Certificates of cluster \"%s\" renewed%s (%s)"
                                 .formatted(
                                         result.cluster(),
                                         result.verified() ? "" : ", but not all verified",
-                                        Text.seconds(result.seconds())));
+                                        Text.seconds(result.took())));
     }
 }

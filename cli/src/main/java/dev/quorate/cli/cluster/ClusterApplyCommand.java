@@ -100,7 +100,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
                         terminal);
         planned.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
         var verified =
-                planned.plan().isEmpty()
+                planned.steps().isEmpty()
                         || service.apply(cluster, planned, caller(), terminal).verified();
         var complete = verified && planned.skippedHosts().isEmpty();
         if (!complete) {

@@ -2,6 +2,7 @@ package dev.quorate.cli.command;
 
 import dev.quorate.Text;
 import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.control.OperationReport.StepReport;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,8 @@ final class StepProgress implements OperationListener {
             lastFailure = "";
             var details = verbose ? ": %s (%s)".formatted(step.reason(), Text.seconds(took)) : "";
             terminal.note("  ✔ " + step.step().completed() + details);
+        } else if (result.startsWith(StepReport.UNVERIFIED)) {
+            terminal.note("  ! " + step.step().completed() + result.substring("done".length()));
         } else if (!result.equals(lastFailure)) {
             lastFailure = result;
             terminal.note(

@@ -15,6 +15,7 @@ import dev.quorate.cli.Shell;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.MemberWithCertificates;
 import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.LockManager.Role;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -28,6 +29,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Reader;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -118,6 +120,36 @@ class CertsRenewCommandTest {
         assertThat(shell.run("ops", "list", "--all").out())
                 .contains("ann")
                 .doesNotContain("INTERRUPTED");
+    }
+
+    /// The interrupted operation may need valid certificates to resume.
+    @Test
+    void renewalLeavesAnInterruptedOperationOpen() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var journal = cluster.state().journal();
+            var intent = new Intent.Destroy();
+            var id = journal.nextId(intent, Instant.now());
+            journal.begin(id, intent, "ann", "cluster destroy dev", 1, Instant.now());
+
+            var renewal = shell.run("certs", "renew", "-c", "dev", "--all", "--yes");
+
+            assertThat(renewal.err()).contains("Renewed the certificates of dev-1");
+            assertThat(journal.open().orElseThrow().id()).isEqualTo(id);
+        }
+    }
+
+    @Test
+    void replacesAMissingClientCertificate() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev");
+                var _ = member.client(files.server()::read)) {
+            var own = cluster.pki().client(ClusterPki.OWN_CLIENT);
+            Files.delete(own.certificateFile());
+
+            var renewal = shell.run("certs", "renew", "-c", "dev", "--yes");
+
+            assertThat(renewal.exit()).as(renewal.err()).isZero();
+            assertThat(own.certificateFile()).exists();
+        }
     }
 
     @Test

@@ -163,8 +163,7 @@ public final class MembershipChanger {
                     PlanStep.StartMember _,
                     PlanStep.RecordMemberId _,
                     PlanStep.StopMember _,
-                    PlanStep.EnterCaPhase _,
-                    PlanStep.RenewCertificates _,
+                    PlanStep.CertificateStep _,
                     PlanStep.DatabaseStep _,
                     PlanStep.QuarantineData _ ->
                     throw new IllegalArgumentException(step + " is not a membership change");

@@ -144,8 +144,8 @@ public record StepExecutor(
                 }
                 yield outcome;
             }
-            case PlanStep.DatabaseStep _ ->
-                    throw new IllegalArgumentException(step + " needs a DatabaseMaintainer");
+            case PlanStep.DatabaseStep _, PlanStep.RenewOwnCertificate _ ->
+                    throw new IllegalArgumentException(step + " needs another StepRunner");
             case AddLearner _, PromoteLearner _, PlanStep.SetDowngrade _, MoveLeader _ ->
                     membership.change(spec.name(), step, seen, permission);
         };

@@ -1,6 +1,7 @@
 package dev.quorate.manager.apply;
 
 import java.util.Map;
+import java.util.Optional;
 
 /// The outcome of executing a step.
 public sealed interface StepOutcome {
@@ -10,6 +11,11 @@ public sealed interface StepOutcome {
             evidence = Map.copyOf(evidence);
         }
     }
+
+    /// The step took effect, and its result was checked.
+    ///
+    /// @param obstacle why the result could not be verified
+    record Checked(Optional<String> obstacle) implements StepOutcome {}
 
     /// The step failed or its outcome is unknown. The next observation shows which.
     record Failed(String message) implements StepOutcome {}

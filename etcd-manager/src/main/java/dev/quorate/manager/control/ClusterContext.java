@@ -11,6 +11,7 @@ import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.apply.StepRunner;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.control.OperationRunner.RunControl;
 import dev.quorate.manager.etcd.Etcd;
@@ -265,14 +266,79 @@ public record ClusterContext(
             OperationListener listener)
             throws IOException, InterruptedException {
         var spec = spec();
+        return run(
+                request,
+                lock,
+                open(request, spec, lock),
+                views,
+                new DatabaseMaintainer(spec, etcd),
+                listener);
+    }
+
+    /// Runs a renewal. Its intent is not stored, so it neither supersedes an interrupted operation
+    /// nor is blocked by one: that operation may need valid certificates to resume. A killed
+    /// renewal is not resumed either, because the certificates that it missed are still due.
+    public OperationReport renew(
+            Request request, HeldLock lock, StepRunner executor, OperationListener listener)
+            throws IOException, InterruptedException {
+        var spec = spec();
+        var journal = state.journal();
+        var killed =
+                journal.operations().stream()
+                        .filter(earlier -> earlier.kind().equals("renew") && !earlier.closed())
+                        .toList();
+        var now = clock.instant();
+        var writer =
+                journal.beginUnplanned(
+                        "renew", request.user(), request.command(), lock.epoch(), now);
+        try {
+            var report =
+                    run(
+                            request,
+                            lock,
+                            new Opened(writer, now),
+                            () -> observeHosts(spec),
+                            executor,
+                            listener);
+            for (var earlier : killed) {
+                journal.resume(earlier, lock.epoch())
+                        .close("superseded by: " + request.command(), clock.instant());
+            }
+            return report;
+        } catch (OperatorException | IOException | InterruptedException failed) {
+            if (writer.written().getLast().type() != JournalEntry.Type.CLOSED) {
+                writer.close(
+                        failed instanceof InterruptedException
+                                ? "interrupted"
+                                : "failed: " + failed.getMessage(),
+                        clock.instant());
+            }
+            throw failed;
+        }
+    }
+
+    /// Omits the member list, so that the journal does not take a renewal for a reconciled
+    /// membership.
+    private ClusterView observeHosts(ClusterSpec spec) throws IOException, InterruptedException {
+        var view = observe(spec, ProbeTimeout.NORMAL, Probes.BRIEF, Observer.Purpose.STATUS);
+        return new ClusterView(view.at(), Optional.empty(), view.hosts());
+    }
+
+    private OperationReport run(
+            Request request,
+            HeldLock lock,
+            Opened opened,
+            OperationRunner.ViewSupplier views,
+            StepRunner executor,
+            OperationListener listener)
+            throws IOException, InterruptedException {
         var history = historyBuilder(state.appliedIndexes());
         var steady = clock.steady();
         var begun = steady.instant();
-        var opened = open(request, spec, lock);
         return new OperationRunner(
-                        spec,
+                        spec(),
                         views,
-                        new DatabaseMaintainer(spec, etcd),
+                        executor,
                         Optional.empty(),
                         RunControl.of(lock),
                         steady,
@@ -379,6 +445,7 @@ public record ClusterContext(
                     Intent.Restart _,
                     Intent.Rollout _,
                     Intent.RotateCa _,
+                    Intent.Renew _,
                     Intent.Defragment _,
                     Intent.MoveLeader _,
                     Intent.Destroy _ ->
@@ -466,6 +533,7 @@ public record ClusterContext(
                             Intent.Restart _,
                             Intent.Rollout _,
                             Intent.RotateCa _,
+                            Intent.Renew _,
                             Intent.Defragment _,
                             Intent.MoveLeader _ ->
                             "created";

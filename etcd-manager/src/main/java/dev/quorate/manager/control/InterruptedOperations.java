@@ -96,6 +96,7 @@ final class InterruptedOperations {
                     Intent.Restart _,
                     Intent.Rollout _,
                     Intent.RotateCa _,
+                    Intent.Renew _,
                     Intent.Defragment _,
                     Intent.MoveLeader _,
                     Intent.Destroy _ ->

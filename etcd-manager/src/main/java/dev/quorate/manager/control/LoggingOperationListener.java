@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Optional;
 
 /// Logs an operation's progress, with one line per step and per wait.
-final class LoggingOperationListener implements OperationListener {
+public final class LoggingOperationListener implements OperationListener {
     private static final Logger LOG = LoggerFactory.getLogger(LoggingOperationListener.class);
 
     private final String cluster;
     private String lastWait = "";
     private String lastProblem = "";
 
-    LoggingOperationListener(String cluster) {
+    public LoggingOperationListener(String cluster) {
         this.cluster = cluster;
     }
 
@@ -32,7 +32,8 @@ final class LoggingOperationListener implements OperationListener {
     @Override
     public void ended(Proceed step, String result, Duration took) {
         lastWait = "";
-        var done = result.equals("done");
+        var done =
+                result.equals("done") || result.startsWith(OperationReport.StepReport.UNVERIFIED);
         if (!done && result.equals(lastProblem)) {
             return;
         }
@@ -42,7 +43,10 @@ final class LoggingOperationListener implements OperationListener {
                 .addKeyValue("step", step.step().summary())
                 .addKeyValue("reason", step.reason())
                 .addKeyValue("ms", took.toMillis())
-                .log(done ? step.step().completed() : "step failed: " + result);
+                .log(
+                        done
+                                ? step.step().completed() + result.substring("done".length())
+                                : "step failed: " + result);
     }
 
     @Override

@@ -22,6 +22,8 @@ public record OperationReport(
     }
 
     /// @param step the step's summary
-    /// @param result `done`, or the error message
-    public record StepReport(String step, String reason, String result, Duration took) {}
+    /// @param result `done`, [#UNVERIFIED] with the cause, or the error message
+    public record StepReport(String step, String reason, String result, Duration took) {
+        public static final String UNVERIFIED = "done, not verified: ";
+    }
 }

@@ -185,8 +185,13 @@ final class OperationRunner {
             switch (decision) {
                 case Converged(var reason) -> {
                     var voters = view.voters().stream().map(seen -> seen.member().id()).toList();
-                    journal.close(reason, voters, now);
-                    return new Outcome(Optional.of(decision), steps, begun);
+                    var unverified =
+                            steps.stream()
+                                    .anyMatch(step ->
+                                            step.result().startsWith(StepReport.UNVERIFIED));
+                    var result = unverified ? reason + ", not all verified" : reason;
+                    journal.close(result, voters, now);
+                    return new Outcome(Optional.of(new Converged(result)), steps, begun);
                 }
                 case Refuse refuse -> {
                     journal.close("refused: " + refuse.problem(), now);
@@ -245,6 +250,13 @@ final class OperationRunner {
                 journal.done(step, evidence, ended);
                 listener.ended(proceed, "done", took);
                 steps.add(new StepReport(step.summary(), proceed.reason(), "done", took));
+                yield true;
+            }
+            case StepOutcome.Checked(var obstacle) -> {
+                var result = obstacle.map(cause -> StepReport.UNVERIFIED + cause).orElse("done");
+                journal.checked(step, obstacle.isEmpty() ? "verified" : result, ended);
+                listener.ended(proceed, result, took);
+                steps.add(new StepReport(step.summary(), proceed.reason(), result, took));
                 yield true;
             }
             case Failed(var message) -> {
@@ -309,7 +321,7 @@ final class OperationRunner {
         throw ErrorCode.TIMED_OUT.error(
                 "timed out while " + at,
                 "Earlier steps were completed. The operation stopped at a safe point.",
-                "run the same command again\nquorate ops resume %s  # alternative, except for a restore or destroy"
+                "run the same command again\nquorate ops resume %s  # alternative, except for a restore, destroy or renewal"
                         .formatted(journal.id()));
     }
 

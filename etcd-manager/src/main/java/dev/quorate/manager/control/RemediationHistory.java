@@ -191,8 +191,7 @@ final class RemediationHistory {
                 }
             }
             case RecordMemberId _,
-                    PlanStep.EnterCaPhase _,
-                    PlanStep.RenewCertificates _,
+                    PlanStep.CertificateStep _,
                     PlanStep.DatabaseStep _,
                     PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _,

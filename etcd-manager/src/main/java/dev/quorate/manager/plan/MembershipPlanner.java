@@ -50,6 +50,7 @@ record MembershipPlanner(PlanContext context) {
                     Intent.Restart _,
                     Intent.Rollout _,
                     Intent.RotateCa _,
+                    Intent.Renew _,
                     Intent.Destroy _ ->
                     Optional.empty();
         };

@@ -172,8 +172,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                     PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _,
                     PlanStep.DatabaseStep _,
-                    PlanStep.EnterCaPhase _,
-                    PlanStep.RenewCertificates _,
+                    PlanStep.CertificateStep _,
                     PlanStep.QuarantineData _ ->
                     history;
         };

@@ -85,6 +85,7 @@ public final class Planner {
                     PlanResult.only(new TeardownPlanner(context).decide(skipped));
             case Reconcile _, Replace _, Remove _, Promote _, MoveLeader _ ->
                     PlanResult.only(new ReconcilePlanner(context).decide());
+            case Intent.Renew renew -> PlanResult.only(renew(context, renew));
             case Intent.RotateCa rotate ->
                     PlanResult.only(new CaRotationPlanner(context, rotate).decide());
             case Intent.Defragment defragment ->
@@ -100,5 +101,21 @@ public final class Planner {
                             new ProcessPlanner(context)
                                     .restart(restart.hosts(), restart.outageAccepted()));
         };
+    }
+
+    /// Skips a member that was removed after the request, whose new certificates would never be
+    /// deleted.
+    private static Decision renew(PlanContext context, Intent.Renew renew) {
+        var present =
+                context.view().hosts().stream()
+                        .filter(HostView::owned)
+                        .map(host -> new Intent.Placement(host.name(), PlanContext.memberOf(host)))
+                        .toList();
+        return renew.due().stream()
+                .filter(due -> due.member().map(present::contains).orElse(true))
+                .filter(due -> !context.operation().done().contains(due.step()))
+                .findFirst()
+                .map(due -> context.guard().allow(due.step(), due.reason()))
+                .orElse(new Converged("done"));
     }
 }

@@ -53,8 +53,7 @@ record QuorumGuard(String cluster, ClusterView view) {
                             InstallRestoredData _,
                             StartMember _,
                             RecordMemberId _,
-                            PlanStep.EnterCaPhase _,
-                            PlanStep.RenewCertificates _,
+                            PlanStep.CertificateStep _,
                             PlanStep.DatabaseStep _,
                             QuarantineData _ ->
                             false;
@@ -125,8 +124,7 @@ record QuorumGuard(String cluster, ClusterView view) {
                     AddLearner _,
                     PlanStep.SetDowngrade _,
                     MoveLeader _,
-                    PlanStep.EnterCaPhase _,
-                    PlanStep.RenewCertificates _,
+                    PlanStep.CertificateStep _,
                     QuarantineData _ ->
                     now;
         };

@@ -95,6 +95,7 @@ record ReconcilePlanner(PlanContext context) {
                             Intent.Restart _,
                             Intent.Rollout _,
                             Intent.RotateCa _,
+                            Intent.Renew _,
                             Intent.MoveLeader _,
                             Intent.Defragment _,
                             Intent.Destroy _ ->

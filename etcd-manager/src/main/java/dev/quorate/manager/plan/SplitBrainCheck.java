@@ -25,7 +25,7 @@ record SplitBrainCheck(PlanContext context) {
     private boolean chosen() {
         return switch (context.operation().intent()) {
             case Intent.Stop stop -> stop.outageAccepted();
-            case Intent.Start _, Intent.Destroy _ -> true;
+            case Intent.Start _, Intent.Renew _, Intent.Destroy _ -> true;
             case Intent.Create _,
                     Intent.Restore _,
                     Intent.Reconcile _,

@@ -96,7 +96,7 @@ public final class StepSimulator {
                             view,
                             quarantine.host(),
                             host -> withData(host, Optional.empty(), Data.NONE));
-            case PlanStep.EnterCaPhase _, PlanStep.RenewCertificates _ -> view;
+            case PlanStep.CertificateStep _ -> view;
             case AddLearner add -> withLearner(view, add);
             case PromoteLearner promote ->
                     withMembers(

@@ -170,8 +170,8 @@ public record Journal(JournalStorage storage) {
         return writer;
     }
 
-    /// Begins an operation that does not use the planner. It appears in the history but cannot be
-    /// resumed.
+    /// Begins an operation without a stored intent. It appears in the history, but cannot be
+    /// resumed and supersedes no other operation.
     ///
     /// @param kind one word, such as `renew`
     /// @param command the command line
@@ -283,6 +283,16 @@ public record Journal(JournalStorage storage) {
         public void done(PlanStep step, Map<String, String> evidence, Instant now)
                 throws IOException {
             append(JournalEntry.Type.DONE, Optional.empty(), Optional.of(step), "", evidence, now);
+        }
+
+        public void checked(PlanStep step, String result, Instant now) throws IOException {
+            append(
+                    JournalEntry.Type.DONE,
+                    Optional.empty(),
+                    Optional.of(step),
+                    result,
+                    Map.of(),
+                    now);
         }
 
         public void failed(PlanStep step, String reason, Instant now) throws IOException {

@@ -126,8 +126,7 @@ final class OperationInvariants {
                     PlanStep.RecordMemberId _,
                     PlanStep.AddLearner _,
                     PlanStep.PromoteLearner _,
-                    PlanStep.EnterCaPhase _,
-                    PlanStep.RenewCertificates _,
+                    PlanStep.CertificateStep _,
                     PlanStep.DatabaseStep _,
                     PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _ ->

@@ -2,6 +2,8 @@ package dev.quorate.app.certs;
 
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.control.LoggingOperationListener;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.LockManager.Role;
 
 import org.slf4j.Logger;
@@ -11,7 +13,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /// Renews due certificates for the daemon. Takes the lock for one member at a time, so that an
 /// operator's command waits for at most one renewal.
@@ -22,10 +23,14 @@ public record AutomaticRenewal(InstantSource clock) implements CertificateRenewe
     @Override
     public void renew(Cluster cluster) throws IOException, InterruptedException {
         var endpoints = endpoints(cluster);
-        var plan = RenewalPlan.of(cluster, clock.instant(), endpoints, false, true);
-        for (var step : plan.split()) {
-            requireOthersVerified(cluster, plan, endpoints);
-            renew(cluster, step);
+        var due = DueCertificates.of(cluster, clock.instant(), endpoints, false, true).due();
+        var members = due.stream().flatMap(each -> each.member().stream()).toList();
+        var others =
+                endpoints.stream().filter(each -> !members.contains(each.placement())).toList();
+        for (var next : due) {
+            // An operator must investigate before the same failure can spread to the next member.
+            new ServedCertificateCheck(cluster).requireCurrent(others);
+            renew(cluster, next);
         }
     }
 
@@ -37,45 +42,28 @@ public record AutomaticRenewal(InstantSource clock) implements CertificateRenewe
                         cluster,
                         warning -> LOG.atWarn().addKeyValue("cluster", cluster.name()).log(warning))
                 .stream()
-                .filter(endpoint -> !orders.inMaintenance(endpoint.identity().member(), now))
+                .filter(endpoint -> !orders.inMaintenance(endpoint.member(), now))
                 .toList();
     }
 
-    /// Stops if another member does not serve its certificate. An operator must investigate before
-    /// the same failure can spread to the next member.
-    private static void requireOthersVerified(
-            Cluster cluster, RenewalPlan plan, List<TlsEndpoint> endpoints)
+    private static void renew(Cluster cluster, Intent.Renew.Due due)
             throws IOException, InterruptedException {
-        new ServedCertificateCheck(cluster)
-                .requireCurrent(
-                        endpoints.stream()
-                                .filter(endpoint -> !plan.includes(endpoint.member()))
-                                .toList());
-    }
-
-    private void renew(Cluster cluster, RenewalPlan plan) throws IOException, InterruptedException {
         var command =
                 "certs renew -c "
                         + cluster.name()
-                        + plan.members().stream()
-                                .map(member -> " --member " + member.member())
-                                .collect(Collectors.joining());
+                        + due.member().map(at -> " --member " + at.member()).orElse("");
+        var request =
+                new Cluster.Request(
+                        new Intent.Renew(List.of(due)), command, ClusterReconciler.USER, TIMEOUT);
         try (var lock =
-                cluster.state()
-                        .locks()
-                        .takeYielding(Role.OPERATION, command, ClusterReconciler.USER)) {
+                cluster.state().locks().takeYielding(Role.OPERATION, command, request.user())) {
             var _ =
-                    CertificateRenewal.run(
-                            plan,
-                            cluster,
-                            lock,
-                            new CertificateRenewal.Request(
-                                    command, ClusterReconciler.USER, TIMEOUT),
-                            line ->
-                                    LOG.atInfo()
-                                            .addKeyValue("cluster", cluster.name())
-                                            .log(line.strip()),
-                            clock);
+                    cluster.context()
+                            .renew(
+                                    request,
+                                    lock,
+                                    new RenewalExecutor(cluster, lock),
+                                    new LoggingOperationListener(cluster.name()));
         }
     }
 }

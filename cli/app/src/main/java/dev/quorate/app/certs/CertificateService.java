@@ -8,6 +8,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.OperationLock;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.HandshakeResult;
@@ -15,6 +16,7 @@ import dev.quorate.certs.SerialNumbers;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.Probes;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.LockManager.Role;
 
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -56,7 +59,31 @@ public record CertificateService(AppContext app) {
     ///
     /// @param skippedHosts one warning for each host that could not be inspected
     public record PlannedRenewal(
-            RenewalRequest request, RenewalPlan plan, List<String> skippedHosts) {}
+            RenewalRequest request, Intent.Renew intent, List<String> skippedHosts) {
+        public List<PlannedStep> steps() {
+            return intent.due().stream()
+                    .map(due -> new PlannedStep(due.step().summary(), due.reason()))
+                    .toList();
+        }
+
+        public Preview preview(String cluster) {
+            return new Preview(
+                    Optional.empty(),
+                    cluster,
+                    steps(),
+                    request.all()
+                            ? "no other certificates to renew"
+                            : "no other certificate is due");
+        }
+    }
+
+    /// A step that has not run.
+    public record PlannedStep(String step, String reason) {}
+
+    /// The result of a dry run. It has the fields of other dry runs, so `operation` is always
+    /// empty.
+    public record Preview(
+            Optional<String> operation, String cluster, List<PlannedStep> steps, String end) {}
 
     /// Compares the certificates on disk with the ones that the members serve.
     ///
@@ -86,7 +113,7 @@ public record CertificateService(AppContext app) {
                             served,
                             probed.filter(endpoint -> !endpoint.host().local()).isPresent(),
                             probed.isPresent()
-                                    && RenewalPlan.namesDiffer(
+                                    && DueCertificates.namesDiffer(
                                             status, cluster.spec().tls().extraNames())));
         }
         return new Report(items, skipped);
@@ -181,7 +208,7 @@ public record CertificateService(AppContext app) {
     public boolean namesDiffer(Cluster cluster, List<String> extraNames) throws IOException {
         try {
             return CertificateStatus.of(cluster.pki(), app.clock().instant()).stream()
-                    .anyMatch(status -> RenewalPlan.namesDiffer(status, extraNames));
+                    .anyMatch(status -> DueCertificates.namesDiffer(status, extraNames));
         } catch (OperatorException _) {
             // A CA is unusable, so nothing can be issued. `certs status` reports it.
             return false;
@@ -204,7 +231,7 @@ public record CertificateService(AppContext app) {
         }
         return new PlannedRenewal(
                 request,
-                RenewalPlan.of(
+                DueCertificates.of(
                         cluster, app.clock().instant(), endpoints, request.all(), member == null),
                 skipped);
     }
@@ -213,7 +240,7 @@ public record CertificateService(AppContext app) {
     public PlannedRenewal plan(Cluster cluster, RenewalRequest request, ProgressListener progress)
             throws IOException, InterruptedException {
         var planned = preview(cluster, request);
-        if (planned.plan().isEmpty()) {
+        if (planned.steps().isEmpty()) {
             return planned;
         }
         OperationLock.awaitFree(cluster, request.lockTimeout(), progress);
@@ -222,7 +249,7 @@ public record CertificateService(AppContext app) {
     }
 
     /// Renews the planned certificates under the operation lock.
-    public CertificateRenewal.Result apply(
+    public ChangeResult apply(
             Cluster cluster, PlannedRenewal planned, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         var request = planned.request();
@@ -233,13 +260,25 @@ public record CertificateService(AppContext app) {
                         + (request.all() ? " --all" : "");
         try (var lock =
                 cluster.lock(Role.OPERATION, command, caller.user(), request.lockTimeout())) {
-            return CertificateRenewal.run(
-                    planned.plan(),
-                    cluster,
-                    lock,
-                    new CertificateRenewal.Request(command, caller.user(), request.timeout()),
-                    progress::note,
-                    app.clock());
+            var operation =
+                    new Cluster.Request(
+                            planned.intent(), command, caller.user(), request.timeout());
+            var report =
+                    cluster.context()
+                            .renew(
+                                    operation,
+                                    lock,
+                                    new RenewalExecutor(cluster, lock),
+                                    progress.steps());
+            for (var due : planned.intent().due()) {
+                if (report.steps().stream()
+                        .noneMatch(ran -> ran.step().equals(due.step().summary()))) {
+                    progress.note(
+                            "  - Skipped %s: the member was removed, or its host cannot be inspected"
+                                    .formatted(due.member().orElseThrow().member()));
+                }
+            }
+            return ChangeResult.of(report);
         }
     }
 

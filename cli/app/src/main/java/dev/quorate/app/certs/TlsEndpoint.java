@@ -9,20 +9,22 @@ import dev.quorate.certs.HandshakeProbe;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.KeyPairDirectory;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /// A member's peer port or client port, each of which serves its own certificate.
 ///
-/// @param identity the member's identity record, read from its host
+
 /// @param kind [Kind#PEER] or [Kind#SERVER]
-public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
+public record TlsEndpoint(String member, Optional<MemberId> id, HostSpec host, Kind kind) {
     /// Returns both endpoints of every member that has an identity record of this cluster on a
     /// host. Hosts that cannot be inspected are skipped.
     ///
@@ -42,10 +44,8 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
             inspection
                     .identity()
                     .filter(identity -> identity.clusterUid().equals(uid))
-                    .ifPresent(identity -> {
-                        endpoints.add(new TlsEndpoint(identity, host, Kind.PEER));
-                        endpoints.add(new TlsEndpoint(identity, host, Kind.SERVER));
-                    });
+                    .ifPresent(identity ->
+                            endpoints.addAll(both(identity.member(), identity.memberId(), host)));
         }
         return endpoints;
     }
@@ -56,15 +56,21 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
         return host.local() || kind == Kind.SERVER;
     }
 
-    public String member() {
-        return identity.member();
+    static List<TlsEndpoint> both(String member, Optional<MemberId> id, HostSpec host) {
+        return List.of(
+                new TlsEndpoint(member, id, host, Kind.PEER),
+                new TlsEndpoint(member, id, host, Kind.SERVER));
     }
 
     /// Returns whether the text is this member's name, ID or host name.
     public boolean matches(String text) {
         return member().equals(text)
                 || host.name().equals(text)
-                || identity.memberId().filter(id -> id.toString().equals(text)).isPresent();
+                || id.map(MemberId::toString).filter(text::equals).isPresent();
+    }
+
+    Intent.Placement placement() {
+        return new Intent.Placement(host.name(), member);
     }
 
     public int port() {

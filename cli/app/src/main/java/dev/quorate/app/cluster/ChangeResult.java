@@ -28,6 +28,14 @@ public record ChangeResult(
             @Nullable String result,
             @JsonProperty("seconds") @Nullable Duration took) {}
 
+    /// Returns whether no step was left unverified.
+    public boolean verified() {
+        return steps.stream()
+                .noneMatch(step ->
+                        String.valueOf(step.result())
+                                .startsWith(OperationReport.StepReport.UNVERIFIED));
+    }
+
     /// Combines two operations of one command.
     ChangeResult followedBy(ChangeResult next) {
         return new ChangeResult(
@@ -38,7 +46,7 @@ public record ChangeResult(
                 took.plus(next.took));
     }
 
-    static ChangeResult of(OperationReport report) {
+    public static ChangeResult of(OperationReport report) {
         var steps =
                 report.steps().stream()
                         .map(step ->

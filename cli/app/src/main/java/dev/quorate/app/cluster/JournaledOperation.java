@@ -64,6 +64,7 @@ public record JournaledOperation(String cluster, Operation operation, boolean lo
                     Intent.Restart _,
                     Intent.Rollout _,
                     Intent.RotateCa _,
+                    Intent.Renew _,
                     Intent.Defragment _,
                     Intent.MoveLeader _ ->
                     "quorate ops resume " + operation.id();

@@ -130,6 +130,7 @@ public record OperationService(AppContext app, ChangeService changes) {
                     Intent.Restart _,
                     Intent.Rollout _,
                     Intent.RotateCa _,
+                    Intent.Renew _,
                     Intent.Defragment _,
                     Intent.MoveLeader _ ->
                     changes.plan(cluster, operation.intent(), operation.command());

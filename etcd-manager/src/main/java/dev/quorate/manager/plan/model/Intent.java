@@ -96,6 +96,20 @@ public sealed interface Intent {
         }
     }
 
+    /// Renews certificates in this order. It needs no quorum, because the members may be down with
+    /// expired certificates.
+    @JsonTypeName("Renew")
+    record Renew(List<Due> due) implements Intent {
+        /// @param member empty for Quorate's client certificate
+        public record Due(Optional<Placement> member, String reason) {
+            public PlanStep step() {
+                return member.isPresent()
+                        ? new PlanStep.RenewCertificates(member.get().host(), member.get().member())
+                        : new PlanStep.RenewOwnCertificate();
+            }
+        }
+    }
+
     /// Runs one command of a CA rotation.
     ///
     /// @param first the phase that the command begins with
@@ -148,6 +162,7 @@ public sealed interface Intent {
                     Restart _,
                     Rollout _,
                     RotateCa _,
+                    Renew _,
                     MoveLeader _,
                     Defragment _,
                     Destroy _ ->
@@ -166,6 +181,7 @@ public sealed interface Intent {
                     Restart _,
                     Rollout _,
                     RotateCa _,
+                    Renew _,
                     MoveLeader _,
                     Defragment _,
                     Destroy _ ->

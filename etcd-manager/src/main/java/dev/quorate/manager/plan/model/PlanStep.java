@@ -89,13 +89,19 @@ public sealed interface PlanStep {
         public static final String BEFORE_RESTORE = "before-restore";
     }
 
+    /// A step that changes certificates, but no process and no member.
+    sealed interface CertificateStep extends PlanStep {}
+
     /// Enters a phase of a CA rotation, which changes the files in the state directory.
     @JsonTypeName("EnterCaPhase")
-    record EnterCaPhase(CaRotation.Phase phase) implements PlanStep {}
+    record EnterCaPhase(CaRotation.Phase phase) implements CertificateStep {}
 
     /// Issues a member's certificates and installs them on its host, without a restart.
     @JsonTypeName("RenewCertificates")
-    record RenewCertificates(String host, String member) implements PlanStep {}
+    record RenewCertificates(String host, String member) implements CertificateStep {}
+
+    @JsonTypeName("RenewOwnCertificate")
+    record RenewOwnCertificate() implements CertificateStep {}
 
     /// Determines how a starting member finds the rest of the cluster.
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
@@ -142,8 +148,7 @@ public sealed interface PlanStep {
                     StopMember _,
                     SetDowngrade _,
                     MoveLeader _,
-                    PlanStep.EnterCaPhase _,
-                    PlanStep.RenewCertificates _,
+                    PlanStep.CertificateStep _,
                     DatabaseStep _,
                     QuarantineData _ ->
                     false;
@@ -179,6 +184,7 @@ public sealed interface PlanStep {
             case Defragment step -> "defragment " + step.member();
             case DisarmAlarm _ -> "disarm the NOSPACE alarm";
             case MoveLeader step -> "transfer leadership to %s".formatted(step.member());
+            case RenewOwnCertificate _ -> "renew Quorate's client certificate";
             case RenewCertificates step -> "renew the certificates of " + step.member();
             case EnterCaPhase step ->
                     switch (step.phase()) {
@@ -220,6 +226,7 @@ public sealed interface PlanStep {
             case Defragment step -> "Defragmented " + step.member();
             case DisarmAlarm _ -> "Disarmed the NOSPACE alarm";
             case MoveLeader step -> "Transferred leadership to " + step.member();
+            case RenewOwnCertificate _ -> "Renewed Quorate's client certificate";
             case RenewCertificates step -> "Renewed the certificates of " + step.member();
             case EnterCaPhase step ->
                     switch (step.phase()) {

@@ -193,8 +193,7 @@ class BootstrapInvariantsTest {
                     PlanStep.StopMember _,
                     PlanStep.SetDowngrade _,
                     PlanStep.MoveLeader _,
-                    PlanStep.EnterCaPhase _,
-                    PlanStep.RenewCertificates _,
+                    PlanStep.CertificateStep _,
                     PlanStep.QuarantineData _ ->
                     throw new AssertionError(what + " during bootstrap");
         }

@@ -306,8 +306,7 @@ class PlannerInvariantsTest {
             case PlanStep.DatabaseStep _ -> assertThat(healthy).as(what).isEqualTo(voters);
             case PlanStep.PrepareHostForRestore _,
                     PlanStep.InstallRestoredData _,
-                    PlanStep.EnterCaPhase _,
-                    PlanStep.RenewCertificates _ ->
+                    PlanStep.CertificateStep _ ->
                     throw new AssertionError(what.get() + " outside a restore");
         }
     }

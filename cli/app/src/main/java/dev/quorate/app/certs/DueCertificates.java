@@ -11,70 +11,60 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.RenewalPolicy.Verdict;
 import dev.quorate.certs.SerialNumbers;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.plan.model.Intent.Renew.Due;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Lists the certificates to renew, in order, with the reason for each.
-///
-/// @param own the reason to renew Quorate's client certificate; empty if it is not renewed
-public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
-    static final String OWN_CERTIFICATE = "Quorate's client certificate";
+/// Selects the certificates to renew, in order, with the reason for each.
+final class DueCertificates {
+    private DueCertificates() {}
 
-    /// A member whose peer and server certificates are renewed.
-    public record MemberRenewal(String member, String reason) {}
-
-    /// A step that has not run.
-    public record PlannedStep(String step, String reason) {}
-
-    /// The result of a dry run. It has the fields of other dry runs, so `operation` is always
-    /// empty.
-    public record Preview(
-            Optional<String> operation, String cluster, List<PlannedStep> steps, String end) {}
-
-    /// Plans a renewal.
-    ///
     /// @param endpoints the endpoints of the members to consider
     /// @param all whether to include certificates that are not due
     /// @param withOwn whether to consider Quorate's client certificate
-    public static RenewalPlan of(
+    static Intent.Renew of(
             Cluster cluster, Instant now, List<TlsEndpoint> endpoints, boolean all, boolean withOwn)
             throws IOException, InterruptedException {
         var statuses = CertificateStatus.of(cluster.pki(), now);
         var extraNames = cluster.spec().tls().extraNames();
-        var members = new ArrayList<MemberRenewal>();
+        var due = new LinkedHashMap<Placement, String>();
         // These come first, so that a member that keeps its old certificate stops the renewal
         // before the failure can spread.
-        var outdated = outdatedServers(cluster, statuses, endpoints);
-        outdated.forEach(member ->
-                members.add(
-                        new MemberRenewal(
-                                member, "its host does not serve the current certificate")));
-        for (var member : endpoints.stream().map(TlsEndpoint::member).distinct().toList()) {
-            endpoints.stream()
-                    .filter(endpoint ->
-                            endpoint.member().equals(member) && !outdated.contains(member))
-                    .flatMap(endpoint ->
-                            reason(statuses, endpoint.kind(), member, all, extraNames).stream())
-                    .findFirst()
-                    .ifPresent(reason -> members.add(new MemberRenewal(member, reason)));
+        for (var endpoint : outdatedServers(cluster, statuses, endpoints)) {
+            due.put(endpoint.placement(), "its host does not serve the current certificate");
         }
-        return new RenewalPlan(
-                members,
-                withOwn
-                        ? reason(statuses, Kind.CLIENT, ClusterPki.OWN_CLIENT, all, extraNames)
-                        : Optional.empty());
+        for (var endpoint : endpoints) {
+            reason(statuses, endpoint.kind(), endpoint.member(), all, extraNames)
+                    .ifPresent(reason -> due.putIfAbsent(endpoint.placement(), reason));
+        }
+        var own =
+                reason(statuses, Kind.CLIENT, ClusterPki.OWN_CLIENT, all, extraNames)
+                        .filter(_ -> withOwn)
+                        .map(reason -> new Due(Optional.empty(), reason));
+        return new Intent.Renew(
+                Stream.concat(
+                                due.entrySet().stream()
+                                        .map(each ->
+                                                new Due(
+                                                        Optional.of(each.getKey()),
+                                                        each.getValue())),
+                                own.stream())
+                        .toList());
     }
 
     /// Returns the members on servers that did not receive the certificates in the state directory.
     /// Local members read them from there.
-    private static List<String> outdatedServers(
+    private static List<TlsEndpoint> outdatedServers(
             Cluster cluster, List<CertificateStatus> statuses, List<TlsEndpoint> endpoints)
             throws IOException, InterruptedException {
         var servers =
@@ -97,7 +87,7 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
                                 .map(SerialNumbers::of)
                                 .filter(serial -> !issued.contains(serial))
                                 .isPresent())
-                .map(entry -> entry.getKey().member())
+                .map(Map.Entry::getKey)
                 .toList();
     }
 
@@ -113,48 +103,6 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
                                 extraNames.stream()
                                         .map(name -> AlternativeName.parse(name).toString())
                                         .collect(Collectors.toSet()));
-    }
-
-    /// Splits this plan into one plan per member, followed by one for Quorate's client certificate.
-    List<RenewalPlan> split() {
-        return Stream.concat(
-                        members.stream()
-                                .map(member -> new RenewalPlan(List.of(member), Optional.empty())),
-                        own.stream().map(reason -> new RenewalPlan(List.of(), Optional.of(reason))))
-                .toList();
-    }
-
-    static String certificatesOf(String member) {
-        return "the certificates of " + member;
-    }
-
-    public List<PlannedStep> steps() {
-        return Stream.concat(
-                        members.stream()
-                                .map(renewal ->
-                                        new PlannedStep(
-                                                "renew " + certificatesOf(renewal.member()),
-                                                renewal.reason())),
-                        own.stream()
-                                .map(reason -> new PlannedStep("renew " + OWN_CERTIFICATE, reason)))
-                .toList();
-    }
-
-    /// Returns this plan as the result of a dry run.
-    public Preview preview(String cluster, boolean all) {
-        return new Preview(
-                Optional.empty(),
-                cluster,
-                steps(),
-                all ? "no other certificates to renew" : "no other certificate is due");
-    }
-
-    boolean includes(String member) {
-        return members.stream().anyMatch(renewal -> renewal.member().equals(member));
-    }
-
-    public boolean isEmpty() {
-        return members.isEmpty() && own.isEmpty();
     }
 
     private static Optional<String> reason(
