@@ -72,7 +72,7 @@ public final class ClusterLocks {
     private static final Duration BALANCE_PROBE_AGE = Duration.ofMinutes(1);
 
     private final StateDirectory directory;
-    private final RemoteProbes probes;
+    private final Probes probes;
     private final MonotonicClock clock;
     private final Map<String, Owned> owned = new ConcurrentHashMap<>();
     private final Set<String> leaving = ConcurrentHashMap.newKeySet();
@@ -92,7 +92,16 @@ public final class ClusterLocks {
 
     private record Owned(StoredClusterState state, String uid, HeldLock lock) {}
 
-    /// What this daemon does with a cluster.
+    /// Tells whether this machine can do a cluster's work. The methods do not block.
+public interface Probes {
+/// Returns whether this machine reaches a quorum, the hosts of the running members and the
+/// backup store; empty until recent probes have finished.
+Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException;
+
+Optional<Result> recent(String cluster, Duration maxAge);
+}
+
+/// What this daemon does with a cluster.
     public enum Assignment {
         MONITOR,
         /// Stop its workers, and then call [ClusterLocks#release].
@@ -102,7 +111,7 @@ public final class ClusterLocks {
         DESTROYED
     }
 
-    public ClusterLocks(StateDirectory directory, RemoteProbes probes, MonotonicClock clock) {
+    public ClusterLocks(StateDirectory directory, Probes probes, MonotonicClock clock) {
         this.directory = directory;
         this.probes = probes;
         this.clock = clock;

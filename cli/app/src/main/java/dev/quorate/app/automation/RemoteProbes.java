@@ -23,7 +23,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 
 /// Probes, on request and in the background, the clusters that this daemon does not monitor.
-public final class RemoteProbes {
+public final class RemoteProbes implements ClusterLocks.Probes {
     /// The age after which a result is too old to act on or to show without probing again.
     public static final Duration FRESH = Duration.ofSeconds(5);
 
@@ -61,15 +61,15 @@ public final class RemoteProbes {
     }
 
     /// As [#last], but returns no result that is too old, and repeats a failed probe sooner.
-    Optional<Result> recent(String cluster, Duration maxAge) {
+    @Override
+public Optional<Result> recent(String cluster, Duration maxAge) {
         var failed = Optional.ofNullable(results.get(cluster)).flatMap(Result::problem).isPresent();
         return last(cluster, failed ? FRESH : maxAge)
                 .filter(result -> !result.age().reached(maxAge));
     }
 
-    /// Returns whether this machine reaches a quorum, the hosts of the running members and the
-    /// backup store; empty until recent probes have finished.
-    Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException {
+    @Override
+public Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException {
         var external = state.record().external();
         var members =
                 recent(state.name(), maxAge)
