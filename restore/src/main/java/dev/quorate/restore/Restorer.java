@@ -76,7 +76,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
             var scratch = ScratchDirectory.at(cluster.state().scratch());
             // Once one member has its data, all others must get the same.
             var parts =
-                    cluster.hasSteps()
+                    cluster.state().journal().hasSteps()
                             ? source.resuming(
                                     RestoreCheckpoint.read(cluster.state())
                                             .flatMap(RestoreCheckpoint::leases))

@@ -18,17 +18,12 @@ import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ExpectedOwner;
-import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.FanOut;
-import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.KnownMembers;
-import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -43,13 +38,10 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 
 /// An open handle to a cluster, with everything needed to observe it and, if it is managed, to
 /// change it.
@@ -63,6 +55,7 @@ public final class Cluster implements AutoCloseable {
     private final Hosts hosts;
     private final Clock clock;
     private final ClusterContext context;
+    private final ClusterObserver observer;
 
     /// The connection settings of an external cluster at the time it was opened.
     private final Optional<ExternalSpec> external;
@@ -118,6 +111,7 @@ public final class Cluster implements AutoCloseable {
                         ports.fanOut(),
                         MemberCertificates.from(pki),
                         clock);
+        this.observer = new ClusterObserver(context, state, external);
     }
 
     /// Refuses a spec file that was edited to change the mode, so that Quorate never takes over an
@@ -229,27 +223,12 @@ public final class Cluster implements AutoCloseable {
     /// Returns the client endpoints to try. Some may be down, and there may be none. The cluster is
     /// observed first, because another etcd or a member from before a restore may use an address.
     public List<Endpoint> endpoints() throws IOException, InterruptedException {
-        if (external.isEmpty()) {
-            return observeForStatus(ProbeTimeout.NORMAL).hosts().stream()
-                    .filter(HostView::hasCurrentEndpoint)
-                    .map(host -> Observer.endpoint(host.spec()))
-                    .toList();
-        }
-        var responding =
-                observe(ProbeTimeout.NORMAL).voters().stream()
-                        .filter(member -> member.answered().isPresent())
-                        .map(MemberView::endpoint)
-                        .toList();
-        return responding.isEmpty()
-                ? external.get().endpoints().stream().map(Endpoint::of).toList()
-                : responding;
+        return observer.endpoints();
     }
 
     /// Returns the members of an external cluster as last observed.
     public KnownMembers knownMembers() throws IOException {
-        return external.isEmpty()
-                ? KnownMembers.NONE
-                : state.knownMembers().ifFrom(external.get().endpoints());
+        return observer.knownMembers();
     }
 
     /// Returns the daemon that currently monitors this cluster, if any.
@@ -301,13 +280,6 @@ public final class Cluster implements AutoCloseable {
         return context.memberVersions();
     }
 
-    /// Returns whether any step has been attempted.
-    public boolean hasSteps() throws IOException {
-        return state.journal().operations().stream()
-                .flatMap(operation -> operation.entries().stream())
-                .anyMatch(entry -> entry.step().isPresent());
-    }
-
     /// Replaces the spec. The next operation reconciles the cluster with it.
     public void write(ClusterSpec spec) throws IOException {
         stateDirectory.sharing().requireSafe(spec);
@@ -328,50 +300,21 @@ public final class Cluster implements AutoCloseable {
     /// Observes the cluster using a different spec than the stored one.
     public ClusterView observe(ClusterSpec spec, Duration deadline)
             throws IOException, InterruptedException {
-        return observe(spec, deadline, brief(deadline), Observer.Purpose.CHANGE);
+        return observer.observe(
+                spec, deadline, ClusterObserver.brief(deadline), Observer.Purpose.CHANGE);
     }
 
     /// Observes the cluster for a report. A dead server delays it by no more than the deadline and
     /// its retry.
     public ClusterView observeForStatus(Duration deadline)
             throws IOException, InterruptedException {
-        return observeForStatus(deadline, brief(deadline));
+        return observeForStatus(deadline, ClusterObserver.brief(deadline));
     }
 
     /// @param retry the deadline for a call that failed once
     public ClusterView observeForStatus(Duration deadline, Duration retry)
             throws IOException, InterruptedException {
-        return observe(spec(), deadline, retry, Observer.Purpose.STATUS);
-    }
-
-    private static Duration brief(Duration deadline) {
-        return deadline.compareTo(Probes.BRIEF) < 0 ? deadline : Probes.BRIEF;
-    }
-
-    private ClusterView observe(
-            ClusterSpec spec, Duration deadline, Duration retry, Observer.Purpose purpose)
-            throws IOException, InterruptedException {
-        if (external.isPresent()) {
-            return observe(external.get(), deadline, retry);
-        }
-        var view = context.observe(spec, deadline, retry, purpose);
-        return state.writable() && ManagedTarget.catchUp(context, spec, view)
-                ? context.observe(spec, deadline, retry, purpose)
-                : view;
-    }
-
-    private ClusterView observe(ExternalSpec spec, Duration deadline, Duration retry)
-            throws IOException, InterruptedException {
-        var observer =
-                new ExternalObserver(
-                        new Probes(etcd, retry), spec.endpoints(), clock, context.fanOut());
-        var known = knownMembers();
-        var view = observer.observe(known, deadline);
-        var updated = observer.update(known, view);
-        if (!updated.equals(known) && state.writable()) {
-            state.write(updated);
-        }
-        return view;
+        return observer.observe(spec(), deadline, retry, Observer.Purpose.STATUS);
     }
 
     /// Returns the context for operations, which exists only for a managed cluster.
@@ -381,85 +324,19 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Previews the steps that this intent would take now.
-    ///
-    /// Refuses at once if a certificate is outside its validity, because waiting for the members
-    /// would not help. Starting and stopping processes needs no TLS.
     public PlanPreview preview(Intent intent, ClusterSpec wanted)
             throws IOException, InterruptedException {
-        var now = clock.instant();
-        if (isExternal() && intent instanceof Intent.Defragment) {
-            return PlanPreview.of(
-                    wanted, observe(ProbeTimeout.NORMAL), history(intent, Map.of(), now), now);
+        if (!(intent instanceof Intent.Defragment)) {
+            requireManaged();
         }
-        requireManaged();
-        var seen = state.appliedIndexes();
-        var observer = context.observer(intent, wanted, Probes.BRIEF);
-        var view =
-                ClusterContext.withVersion(
-                        intent, observer, observer.observe(wanted, owner(), ProbeTimeout.NORMAL));
-        if (state.writable() && ManagedTarget.catchUp(context, wanted, view)) {
-            return preview(intent, wanted);
-        }
-        var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
-        var steps =
-                intent instanceof Intent.Start ? preview.steps() : preview.steps().subList(0, 0);
-        return CertificateValidity.check(
-                        wanted, CertificateValidity.read(wanted, pki, now), view, now)
-                .filter(_ -> !(intent instanceof Intent.Stop || intent instanceof Intent.Destroy))
-                .filter(_ -> !(intent instanceof Intent.RotateCa rotate && rotate.outage()))
-                .map(refusal -> new PlanPreview(steps, refusal))
-                .orElse(preview);
+        return observer.preview(intent, wanted, pki);
     }
 
     /// Returns the history that a decision would be based on now.
     ///
     /// @param seen the highest applied index of each member, read before the observation
     public ClusterHistory history(Intent intent, Map<MemberId, Long> seen) throws IOException {
-        return history(intent, seen, clock.instant());
-    }
-
-    private ClusterHistory history(Intent intent, Map<MemberId, Long> seen, Instant now)
-            throws IOException {
-        return context.historyOf(
-                context.historyBuilder(seen), "preview", intent, now, now, List.of());
-    }
-
-    /// Returns a member's ID and every name that the journal has for it.
-    public Set<String> names(MemberId id) throws IOException {
-        var names = new TreeSet<String>();
-        names.add(id.toString());
-        for (var operation : state.journal().operations()) {
-            for (var entry : operation.entries()) {
-                entry.step().ifPresent(step -> nameOf(step, id).ifPresent(names::add));
-            }
-        }
-        return names;
-    }
-
-    private static Optional<String> nameOf(PlanStep step, MemberId id) {
-        return switch (step) {
-            case PlanStep.RecordMemberId recordId when recordId.id().equals(id) ->
-                    Optional.of(recordId.member());
-            case PlanStep.RemoveMember remove when remove.id().equals(id) ->
-                    Optional.of(remove.member());
-            case PlanStep.PromoteLearner promote when promote.id().equals(id) ->
-                    Optional.of(promote.member());
-            case PlanStep.PrepareHost _,
-                    PlanStep.PrepareHostForRestore _,
-                    PlanStep.InstallRestoredData _,
-                    PlanStep.StartMember _,
-                    PlanStep.StopMember _,
-                    PlanStep.AddLearner _,
-                    PlanStep.SetDowngrade _,
-                    PlanStep.MoveLeader _,
-                    PlanStep.CertificateStep _,
-                    PlanStep.DatabaseStep _,
-                    PlanStep.QuarantineData _,
-                    PlanStep.RecordMemberId _,
-                    PlanStep.RemoveMember _,
-                    PlanStep.PromoteLearner _ ->
-                    Optional.empty();
-        };
+        return observer.history(intent, seen, clock.instant());
     }
 
     /// Locks the cluster for a command. The daemon releases its lock after its current step.

@@ -12,6 +12,7 @@ import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.PollInterval;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.Planner;
 import dev.quorate.manager.plan.model.Decision;

@@ -222,7 +222,7 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                     try {
                         var list = etcd.members(Endpoint.of(at.url()), confirmed, deadline);
                         if (list.clusterId() != 0) {
-                            return Optional.of(Observer.membership(list, ""));
+                            return Optional.of(MemberLists.membership(list, ""));
                         }
                         Collections.replaceAll(
                                 endpoints,

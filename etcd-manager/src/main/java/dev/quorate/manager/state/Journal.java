@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The write-ahead journal of a cluster's operations. Each entry is durable before the step that it
 /// announces takes effect.
@@ -133,6 +134,34 @@ public record Journal(JournalStorage storage) {
     /// Returns a value that changes whenever an entry is added.
     public String stamp() throws IOException {
         return storage.stamp();
+    }
+
+    /// Returns whether any step has been attempted.
+    public boolean hasSteps() throws IOException {
+        return steps().findAny().isPresent();
+    }
+
+    /// Returns a member's ID and every name that the journal has for it.
+    public List<String> names(MemberId id) throws IOException {
+        var names = steps().flatMap(step -> nameOf(step, id).stream());
+        return Stream.concat(Stream.of(id.toString()), names).toList();
+    }
+
+    private static Optional<String> nameOf(PlanStep step, MemberId id) {
+        if (step instanceof PlanStep.RecordMemberId recordId && recordId.id().equals(id)) {
+            return Optional.of(recordId.member());
+        } else if (step instanceof PlanStep.RemoveMember remove && remove.id().equals(id)) {
+            return Optional.of(remove.member());
+        }
+        return step instanceof PlanStep.PromoteLearner promote && promote.id().equals(id)
+                ? Optional.of(promote.member())
+                : Optional.empty();
+    }
+
+    private Stream<PlanStep> steps() throws IOException {
+        return operations().stream()
+                .flatMap(operation -> operation.entries().stream())
+                .flatMap(entry -> entry.step().stream());
     }
 
     /// Returns the latest planned operation that has not been closed.

@@ -93,15 +93,15 @@ public final class ClusterLocks {
     private record Owned(StoredClusterState state, String uid, HeldLock lock) {}
 
     /// Tells whether this machine can do a cluster's work. The methods do not block.
-public interface Probes {
-/// Returns whether this machine reaches a quorum, the hosts of the running members and the
-/// backup store; empty until recent probes have finished.
-Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException;
+    public interface Probes {
+        /// Returns whether this machine reaches a quorum, the hosts of the running members and the
+        /// backup store; empty until recent probes have finished.
+        Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException;
 
-Optional<Result> recent(String cluster, Duration maxAge);
-}
+        Optional<Result> recent(String cluster, Duration maxAge);
+    }
 
-/// What this daemon does with a cluster.
+    /// What this daemon does with a cluster.
     public enum Assignment {
         MONITOR,
         /// Stop its workers, and then call [ClusterLocks#release].

@@ -62,14 +62,14 @@ public final class RemoteProbes implements ClusterLocks.Probes {
 
     /// As [#last], but returns no result that is too old, and repeats a failed probe sooner.
     @Override
-public Optional<Result> recent(String cluster, Duration maxAge) {
+    public Optional<Result> recent(String cluster, Duration maxAge) {
         var failed = Optional.ofNullable(results.get(cluster)).flatMap(Result::problem).isPresent();
         return last(cluster, failed ? FRESH : maxAge)
                 .filter(result -> !result.age().reached(maxAge));
     }
 
     @Override
-public Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException {
+    public Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException {
         var external = state.record().external();
         var members =
                 recent(state.name(), maxAge)

@@ -144,7 +144,9 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
             throw inProgress(name, "a restore from %s was interrupted".formatted(origin));
         }
         try (var cluster = clusters.open(name)) {
-            return cluster.hasSteps() ? Optional.of(cluster.spec()) : Optional.empty();
+            return cluster.state().journal().hasSteps()
+                    ? Optional.of(cluster.spec())
+                    : Optional.empty();
         }
     }
 

@@ -156,7 +156,7 @@ public record MemberService(AppContext app, ChangeService changes) {
             throws IOException, InterruptedException {
         var command = "member remove %s -c %s".formatted(member, cluster.name());
         if (openIntent(cluster) instanceof Intent.Remove interrupted
-                && cluster.names(interrupted.target()).contains(member)) {
+                && cluster.state().journal().names(interrupted.target()).contains(member)) {
             // The smaller spec was stored before that removal started.
             return changes.plan(cluster, interrupted, command);
         }
@@ -181,7 +181,7 @@ public record MemberService(AppContext app, ChangeService changes) {
         var onto = Optional.ofNullable(host);
         var command = replaceCommand(cluster, member, onto);
         if (openIntent(cluster) instanceof Intent.Replace interrupted
-                && cluster.names(interrupted.target()).contains(member)) {
+                && cluster.state().journal().names(interrupted.target()).contains(member)) {
             if (host != null && !interrupted.onto().equals(onto)) {
                 throw ErrorCode.UNFINISHED.error(
                         "cannot replace %s on host %s: an unfinished replacement was started without that host"
@@ -239,7 +239,7 @@ public record MemberService(AppContext app, ChangeService changes) {
                         .findFirst()
                         .map(Operation::intent);
         return last.orElse(null) instanceof Intent.Replace replace
-                        && cluster.names(replace.target()).contains(member)
+                        && cluster.state().journal().names(replace.target()).contains(member)
                 ? Optional.of(replace)
                 : Optional.empty();
     }

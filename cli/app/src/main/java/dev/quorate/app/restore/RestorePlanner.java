@@ -32,7 +32,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
             return Optional.of(
                     new Unfinished(
                             cluster.spec(),
-                            cluster.hasSteps(),
+                            cluster.state().journal().hasSteps(),
                             RestoreCheckpoint.read(cluster.state())));
         }
     }

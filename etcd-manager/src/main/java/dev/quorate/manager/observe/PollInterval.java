@@ -1,6 +1,5 @@
-package dev.quorate.manager.control;
+package dev.quorate.manager.observe;
 
-import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 
 import java.time.Duration;
@@ -9,8 +8,8 @@ import java.time.Duration;
 /// bounds.
 ///
 /// @param responseTime the smoothed duration of an observation in which all members respond
-record PollInterval(Duration responseTime) {
-    static final PollInterval FIRST = new PollInterval(Duration.ofMillis(250));
+public record PollInterval(Duration responseTime) {
+    public static final PollInterval FIRST = new PollInterval(Duration.ofMillis(250));
 
     private static final Duration DEADLINE_MIN = Duration.ofSeconds(1);
     private static final Duration DEADLINE_MAX = Duration.ofSeconds(5);
@@ -23,7 +22,7 @@ record PollInterval(Duration responseTime) {
     /// Updates the average. Ignores an observation in which a member timed out or knew no leader,
     /// because its duration reflects only the timeout. Hosts without a process refuse connections
     /// immediately and do not matter.
-    PollInterval after(ClusterView view, Duration took) {
+    public PollInterval after(ClusterView view, Duration took) {
         var asked =
                 view.hosts().stream().filter(host -> host.running() || !host.reachable()).toList();
         return !asked.isEmpty()
@@ -34,7 +33,7 @@ record PollInterval(Duration responseTime) {
                 : this;
     }
 
-    Duration deadline() {
+    public Duration deadline() {
         var wanted = responseTime.multipliedBy(4);
         return wanted.compareTo(DEADLINE_MIN) < 0
                 ? DEADLINE_MIN
@@ -42,7 +41,7 @@ record PollInterval(Duration responseTime) {
     }
 
     /// @param healthy whether the cluster is healthy
-    Duration untilNext(boolean healthy, int clusters) {
+    public Duration untilNext(boolean healthy, int clusters) {
         var least = healthy ? HEALTHY_INTERVAL : DEGRADED_INTERVAL;
         var fair = PER_CLUSTER.multipliedBy(clusters);
         var slow = responseTime.multipliedBy(healthy ? 4 : 1);

@@ -1,11 +1,8 @@
-package dev.quorate.manager.control;
+package dev.quorate.manager.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.spec.HostSpec;
