@@ -103,7 +103,6 @@ public final class HttpListener implements AutoCloseable {
 
     /// Opens the port unless it is open or the last attempt was recent.
     void retry() {
-
         switch (listen) {
             case Off _ -> {}
             case At(var address, var _) -> {

@@ -244,7 +244,7 @@ public final class ClusterRegistry {
                         importCas(caDirectory.get(), known.get(), spec);
                     }
                     var bootstrapping = Cluster.open(stateDirectory, known.get(), clock);
-                    if (!bootstrapping.hasSteps()) {
+                    if (!bootstrapping.state().journal().hasSteps()) {
                         bootstrapping.write(spec);
                     }
                     return bootstrapping;
