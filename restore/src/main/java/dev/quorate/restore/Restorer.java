@@ -141,7 +141,8 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
                 } catch (OperatorException | IOException left) {
                     failed.addSuppressed(left);
                 }
-                if (failed instanceof OperatorException error && cluster.hasSteps()) {
+                if (failed instanceof OperatorException error
+                        && cluster.state().journal().hasSteps()) {
                     throw error.after(
                             "The members have their data, or part of it. The restore is"
                                     + " unfinished.");

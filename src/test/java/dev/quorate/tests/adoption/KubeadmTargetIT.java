@@ -2,6 +2,7 @@ package dev.quorate.tests.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.restore.kubeadm.ControlPlane;
@@ -43,7 +44,7 @@ class KubeadmTargetIT extends DataTargetContract {
                 ControlPlane.read(cluster, quorate.home()),
                 OPTIONS,
                 InstantSource.system(),
-                _ -> {});
+                ProgressListener.NONE);
     }
 
     /// A manual restore without `--initial-advertise-peer-urls` leaves this URL in the member list.

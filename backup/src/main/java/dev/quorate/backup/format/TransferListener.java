@@ -1,7 +1,9 @@
 package dev.quorate.backup.format;
 
+import dev.quorate.NoticeListener;
+
 /// Receives progress updates for long transfers.
-public interface TransferListener {
+public interface TransferListener extends NoticeListener {
     /// Reports the start of a phase.
     ///
     /// @param phase a short label, such as `reading back`
@@ -10,11 +12,6 @@ public interface TransferListener {
 
     /// Reports that this many more bytes were transferred.
     void transferred(long bytes);
-
-    /// Reports an event that the operator should know about.
-    ///
-    /// @param line the event and its consequence
-    default void note(String line) {}
 
     static TransferListener none() {
         return new TransferListener() {

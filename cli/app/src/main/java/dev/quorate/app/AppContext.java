@@ -128,7 +128,7 @@ public final class AppContext {
             throws IOException {
         var check = stateDirectory().sharing();
         check.requireSafe(spec);
-        check.warning(spec).ifPresent(warning -> progress.note("warning: " + warning));
+        check.warning(spec).ifPresent(progress::warning);
         return spec;
     }
 

@@ -2,6 +2,7 @@ package dev.quorate.app;
 
 import dev.quorate.Deadline;
 import dev.quorate.Failure;
+import dev.quorate.NoticeListener.Kind;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.LockManager;
@@ -37,8 +38,9 @@ public final class OperationLock {
                 throw LockManager.busy(holder.get());
             }
             if (!announced) {
-                progress.note(
-                        "  … Waiting for \"%s\" by %s"
+                progress.report(
+                        Kind.WAITING,
+                        "Waiting for \"%s\" by %s"
                                 .formatted(holder.get().command(), holder.get().user()));
                 announced = true;
             }

@@ -1,10 +1,11 @@
 package dev.quorate.app;
 
+import dev.quorate.NoticeListener;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.manager.control.OperationListener;
 
 /// Receives progress from a service. A listener only displays; it never influences the work.
-public interface ProgressListener {
+public interface ProgressListener extends NoticeListener {
     /// Ignores all progress.
     ProgressListener NONE = new ProgressListener() {};
 
@@ -21,13 +22,7 @@ public interface ProgressListener {
 
         @Override
         default void transferred(long bytes) {}
-
-        @Override
-        default void note(String line) {}
     }
-
-    /// Reports one line that is not part of the result, such as a warning.
-    default void note(String line) {}
 
     /// Starts work that is announced only if it turns out to be slow.
     default Scope task(String description) {

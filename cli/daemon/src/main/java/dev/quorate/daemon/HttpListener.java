@@ -58,7 +58,8 @@ public final class HttpListener implements AutoCloseable {
             Metrics metrics,
             AgeIdentities identities,
             ListenAddress listen,
-            Optional<ServerCertificate> certificate) {
+            Optional<ServerCertificate> certificate,
+            MonotonicClock clock) {
         var services = new Services(app);
         var live = services.liveStatus(metrics);
         var activity = services.activity(identities);
@@ -73,7 +74,7 @@ public final class HttpListener implements AutoCloseable {
                                 address,
                                 new WebServer.Routes(
                                         MetricsRoutes.of(metrics), access, restricted)),
-                MonotonicClock.SYSTEM);
+                clock);
     }
 
     HttpListener(ListenAddress listen, Opener opener, MonotonicClock clock) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -29,9 +30,18 @@ class HttpListenerTest {
     @TempDir Path root;
 
     static HttpListener listener(Path root, ListenAddress address) {
+        return listener(root, address, MonotonicClock.SYSTEM);
+    }
+
+    private static HttpListener listener(Path root, ListenAddress address, MonotonicClock clock) {
         var app = new AppContext(Map.of("QUORATE_HOME", root.toString()), InstantSource.system());
         return HttpListener.of(
-                app, new Metrics("1", app.clock()), AgeIdentities.NONE, address, Optional.empty());
+                app,
+                new Metrics("1", app.clock()),
+                AgeIdentities.NONE,
+                address,
+                Optional.empty(),
+                clock);
     }
 
     @Test
@@ -55,7 +65,7 @@ class HttpListenerTest {
     void retriesTheDefaultPortUntilItIsFree() throws IOException {
         var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var number = taken.getLocalPort();
-        try (var port = listener(root, at(number, false))) {
+        try (var port = listener(root, at(number, false), () -> nanos)) {
             port.start();
             taken.close();
             port.retry();

@@ -88,9 +88,8 @@ public final class DaemonInstallCommand extends BaseCommand {
                                     plan.credentialsFile(), String.join(", ", plan.variables())));
         }
         if (plan.variables().contains("AWS_SESSION_TOKEN")) {
-            terminal.note(
-                    "warning: AWS_SESSION_TOKEN is temporary, and backups will fail when it"
-                            + " expires");
+            terminal.warning(
+                    "AWS_SESSION_TOKEN is temporary, and backups will fail when it" + " expires");
         }
     }
 
@@ -103,8 +102,8 @@ public final class DaemonInstallCommand extends BaseCommand {
                                 "The daemon reached cluster \"%s\" and its backup store"
                                         .formatted(name)));
         if (plan.clusters().isEmpty()) {
-            terminal.note(
-                    "warning: no clusters found in %s; the daemon picks up new ones automatically"
+            terminal.warning(
+                    "no clusters found in %s; the daemon picks up new ones automatically"
                             .formatted(plan.stateDirectory()));
         } else {
             terminal.note("\nNext: quorate cluster status " + plan.clusters().getFirst());

@@ -1,5 +1,6 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.MonotonicClock;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.cli.command.BaseCommand;
@@ -66,7 +67,12 @@ public final class DaemonRunCommand extends BaseCommand {
                         services().jobs(binaries, identities).forDaemon(),
                         metrics,
                         HttpListener.of(
-                                app(), metrics, identities, loaded.listen(), loaded.certificate()),
+                                app(),
+                                metrics,
+                                identities,
+                                loaded.listen(),
+                                loaded.certificate(),
+                                MonotonicClock.SYSTEM),
                         app().clock());
         var hook = new Thread(() -> stop(daemon), "stop");
         Runtime.getRuntime().addShutdownHook(hook);

@@ -46,8 +46,8 @@ public final class EtcdListCommand extends BaseCommand {
         var changed =
                 releases.stream().filter(release -> release.pinned() == Pinned.CHANGED).toList();
         for (var release : changed) {
-            terminal.note(
-                    "warning: etcd %s in %s has changed since its first use and will not be started"
+            terminal.warning(
+                    "etcd %s in %s has changed since its first use and will not be started"
                             .formatted(release.version(), release.directory()));
             terminal.next(
                     "quorate etcd install %s --from %s  # if the change is intended"

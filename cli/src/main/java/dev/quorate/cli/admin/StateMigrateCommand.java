@@ -43,7 +43,7 @@ public final class StateMigrateCommand extends BaseCommand {
         var terminal = terminal();
         var service = services().state();
         var plan = service.migrate(to, false, caller());
-        plan.warnings().forEach(warning -> terminal.note("warning: " + warning));
+        plan.warnings().forEach(terminal::warning);
         var what =
                 "the state of %s from %s to %s"
                         .formatted(

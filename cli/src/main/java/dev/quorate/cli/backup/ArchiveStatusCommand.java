@@ -86,7 +86,7 @@ public final class ArchiveStatusCommand extends RepositoryCommand {
                                 + Text.printable(gap.reason()));
             }
         }
-        status.unusable().forEach(object -> terminal().note(object.warning()));
+        status.unusable().forEach(object -> terminal().warning(object.warning()));
     }
 
     private void print(ArchiveService.Archiver archiver) {

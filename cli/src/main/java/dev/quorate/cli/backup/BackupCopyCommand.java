@@ -68,7 +68,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
                 services().inventory(scope.cluster().get()).refresh(target.get(), terminal());
             }
             terminal().print(copied, output.format, this::print);
-            copied.problems().forEach(problem -> terminal().note("warning: " + problem));
+            copied.problems().forEach(terminal()::warning);
             if (copied.problems().isEmpty()) {
                 return ExitCode.DONE;
             }

@@ -44,7 +44,7 @@ public final class BackupImportCommand extends RepositoryCommand {
                             .importInto(scope, file, caller(), waiting.lockTimeout(), terminal);
             var backup = imported.backup();
             if (!imported.checksumVerified()) {
-                terminal.note("warning: " + SnapshotFileService.NO_CHECKSUM);
+                terminal.warning(SnapshotFileService.NO_CHECKSUM);
             }
             terminal.print(
                     imported,

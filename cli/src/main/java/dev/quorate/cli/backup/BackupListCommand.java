@@ -38,8 +38,8 @@ public final class BackupListCommand extends RepositoryCommand {
             terminal.print(listing, output.format, this::print);
             var catalog = listing.catalog();
             for (var object : catalog.unreadable()) {
-                terminal.note(
-                        "warning: cannot use %s: %s"
+                terminal.warning(
+                        "cannot use %s: %s"
                                 .formatted(object.object(), Text.printable(object.reason())));
             }
             if (!catalog.orphans().isEmpty()) {

@@ -71,7 +71,7 @@ public final class BackupLogCommand extends RepositoryCommand {
             }
             newest.map(KeyEventView::historyEnd).ifPresent(terminal::note);
             if (view.gaps() > 0) {
-                terminal.note("warning: the history has " + Text.count(view.gaps(), "gap"));
+                terminal.warning("the history has " + Text.count(view.gaps(), "gap"));
             }
             return view.gaps() > 0 ? ExitCode.WARNINGS : ExitCode.DONE;
         }

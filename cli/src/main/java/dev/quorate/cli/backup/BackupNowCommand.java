@@ -39,10 +39,9 @@ public final class BackupNowCommand extends RepositoryCommand {
             var service = services().backups(scope);
             var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();
-            created.warnings().forEach(text -> terminal.note("warning: " + text));
-            created.caveats().forEach(text -> terminal.note("warning: " + text));
-            backup.suspicions()
-                    .forEach(text -> terminal.note("warning: the backup is suspect: " + text));
+            created.warnings().forEach(terminal::warning);
+            created.caveats().forEach(terminal::warning);
+            backup.suspicions().forEach(text -> terminal.warning("the backup is suspect: " + text));
             terminal.print(
                     backup, output.format, _ -> BackupView.summary(backup).forEach(terminal::data));
             var suspect = backup.source().manifest().suspect();

@@ -143,9 +143,8 @@ public final class BackupPruneCommand extends RepositoryCommand {
                                     Text.time(orphan.modified())));
         }
         for (var lost : plan.lost()) {
-            terminal.note(
-                    "warning: %s would be lost from the spec's recovery window"
-                            .formatted(lost.text()));
+            terminal.warning(
+                    "%s would be lost from the spec's recovery window".formatted(lost.text()));
         }
     }
 

@@ -148,8 +148,8 @@ public final class BackupVerifyCommand extends RepositoryCommand {
                             terminal.note("  %s cannot be restored".formatted(lost.text())));
         }
         for (var pending : result.pendingRevisions()) {
-            terminal.note(
-                    "warning: %s cannot be restored until the base snapshot is uploaded"
+            terminal.warning(
+                    "%s cannot be restored until the base snapshot is uploaded"
                             .formatted(pending.text()));
             suggest("quorate backup archive status -c " + cluster);
         }

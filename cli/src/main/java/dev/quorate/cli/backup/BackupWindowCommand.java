@@ -28,7 +28,7 @@ public final class BackupWindowCommand extends RepositoryCommand {
         try (var scope = openForReading()) {
             var window = services().backups(scope).window(terminal());
             terminal().print(window, output.format, this::print);
-            window.unusable().forEach(object -> terminal().note(object.warning()));
+            window.unusable().forEach(object -> terminal().warning(object.warning()));
             return window.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
@@ -55,8 +55,8 @@ public final class BackupWindowCommand extends RepositoryCommand {
                                 ? "segments are missing from the store"
                                 : String.join("; ", gap.reasons());
                 terminal()
-                        .note(
-                                "warning: gap at %s: %s"
+                        .warning(
+                                "gap at %s: %s"
                                         .formatted(
                                                 Revisions.text(
                                                         gap.firstRevision(), gap.lastRevision()),

@@ -61,7 +61,7 @@ public final class CertsRenewCommand extends BaseCommand {
                             ? service.preview(cluster, request)
                             : service.plan(cluster, request, terminal);
             var plan = planned.steps();
-            planned.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
+            planned.skippedHosts().forEach(terminal::warning);
             var complete = planned.skippedHosts().isEmpty();
             if (change.dryRun || plan.isEmpty()) {
                 terminal.print(

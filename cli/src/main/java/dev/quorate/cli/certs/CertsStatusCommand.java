@@ -61,7 +61,7 @@ public final class CertsStatusCommand extends BaseCommand {
             problems.forEach(problem ->
                     terminal.note(
                             (problem.critical() ? "error: " : "warning: ") + problem.message()));
-            report.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
+            report.skippedHosts().forEach(terminal::warning);
             var phase = cluster.pki().rotation().phase();
             if (phase != Phase.NONE) {
                 terminal.note("note:  " + phase.describe());

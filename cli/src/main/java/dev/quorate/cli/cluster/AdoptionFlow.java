@@ -81,8 +81,7 @@ record AdoptionFlow(
                                 backup.id(),
                                 backup.revision(),
                                 backup.verification().level()));
-        backup.suspicions()
-                .forEach(reason -> terminal.note("warning: the backup is suspect: " + reason));
+        backup.suspicions().forEach(reason -> terminal.warning("the backup is suspect: " + reason));
         terminal.data("Signing key: " + adopted.signer());
         if (!adopted.earlierSigners().isEmpty()) {
             terminal.data(

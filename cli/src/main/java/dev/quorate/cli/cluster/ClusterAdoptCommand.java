@@ -118,7 +118,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                         kind,
                         found.hosts());
         print(resolved);
-        var secrets = new HashMap<>(nodes.copies(external, this::note));
+        var secrets = new HashMap<>(nodes.copies(external, terminal()));
         resolved.password()
                 .ifPresent(password ->
                         secrets.put(external.login().orElseThrow().passwordFile(), password));
@@ -184,6 +184,6 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     /// Notes contain paths that a node has chosen.
     private void note(String text) {
-        terminal().note("note:  " + Text.printable(text));
+        terminal().remark(Text.printable(text));
     }
 }

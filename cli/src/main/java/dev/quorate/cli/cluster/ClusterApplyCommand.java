@@ -98,7 +98,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
                         new CertificateService.RenewalRequest(
                                 null, false, change.lockTimeout(), change.timeout),
                         terminal);
-        planned.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
+        planned.skippedHosts().forEach(terminal::warning);
         var verified =
                 planned.steps().isEmpty()
                         || service.apply(cluster, planned, caller(), terminal).verified();

@@ -96,8 +96,8 @@ public final class ClusterCreateCommand extends ChangeCommand {
         var backup = plan.spec().backup();
         if (backup.recipients().isEmpty()
                 && backup.store().orElse(null) instanceof StoreAddress.S3 store) {
-            terminal.note(
-                    "warning: backups in %s are not encrypted, and they contain every secret in etcd; set backup.encryption.recipients to a key from age-keygen"
+            terminal.warning(
+                    "backups in %s are not encrypted, and they contain every secret in etcd; set backup.encryption.recipients to a key from age-keygen"
                             .formatted(store));
         }
         if (change.dryRun) {
@@ -120,8 +120,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
                     creator.apply(plan, change.timeouts(), caller(), terminal),
                     "Cluster \"%s\" created".formatted(name));
             if (EscrowService.missing(plan.spec())) {
-                terminal.note(
-                        "warning: without an escrow, the CAs are lost if this machine is lost");
+                terminal.warning("without an escrow, the CAs are lost if this machine is lost");
                 terminal.next(EscrowService.enable(name));
             }
             terminal.next(

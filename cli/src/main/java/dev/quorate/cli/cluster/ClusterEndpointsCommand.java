@@ -103,7 +103,7 @@ public final class ClusterEndpointsCommand extends BaseCommand {
                     output.format,
                     _ -> render.apply(config).lines().forEach(terminal::data));
             if (!found.confirmed()) {
-                terminal.note("warning: the endpoints may be outdated: the cluster has no quorum");
+                terminal.warning("the endpoints may be outdated: the cluster has no quorum");
                 terminal.next("quorate cluster status -c " + cluster.name());
             }
             return found.confirmed() ? ExitCode.DONE : ExitCode.WARNINGS;

@@ -111,7 +111,7 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     /// @param cause completes "because", with its final period
     protected final void markUnverified(String cause) {
         unverified = true;
-        terminal().note("warning: the result is unverified, because " + cause);
+        terminal().warning("the result is unverified, because " + cause);
     }
 
     /// Returns whether the result rests on a signing key that only the store attests to.

@@ -126,13 +126,15 @@ public final class Terminal implements ProgressListener {
         err.flush();
     }
 
+    @Override
+    public void report(Kind kind, String message) {
+        note(Progress.format(kind, message));
+    }
+
     /// Prints a remedy, which may have several lines, on standard error.
+    @Override
     public void next(String remedy) {
-        note(
-                "next:  "
-                        + new CommandSuggester(commandLine, environment)
-                                .complete(remedy)
-                                .replace("\n", "\n       "));
+        report(Kind.NEXT, new CommandSuggester(commandLine, environment).complete(remedy));
     }
 
     @Override

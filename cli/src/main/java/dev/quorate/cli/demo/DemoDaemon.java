@@ -1,5 +1,6 @@
 package dev.quorate.cli.demo;
 
+import dev.quorate.MonotonicClock;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -39,7 +40,13 @@ final class DemoDaemon implements AutoCloseable {
                         binaries,
                         new Services(app).jobs(binaries, AgeIdentities.NONE).forDaemon(),
                         metrics,
-                        HttpListener.of(app, metrics, AgeIdentities.NONE, listen, Optional.empty()),
+                        HttpListener.of(
+                                app,
+                                metrics,
+                                AgeIdentities.NONE,
+                                listen,
+                                Optional.empty(),
+                                MonotonicClock.SYSTEM),
                         app.clock());
         shell.command("quorate daemon run &");
         Thread.ofPlatform().name("demo-daemon").daemon().start(() -> run(daemon, terminal));
@@ -50,7 +57,7 @@ final class DemoDaemon implements AutoCloseable {
         try {
             daemon.run();
         } catch (IOException problem) {
-            terminal.note("warning: the daemon failed: " + problem.getMessage());
+            terminal.warning("the daemon failed: " + problem.getMessage());
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }

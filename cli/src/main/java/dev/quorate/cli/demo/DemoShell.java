@@ -84,7 +84,7 @@ final class DemoShell implements AutoCloseable {
         demoThread.interrupt();
         try {
             if (!closed.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-                terminal.note("warning: members may still be running in " + stateRoot);
+                terminal.warning("members may still be running in " + stateRoot);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -214,9 +214,8 @@ final class DemoShell implements AutoCloseable {
             var output = execute("cluster destroy %1$s --confirm %1$s".formatted(name));
             if (output.exit() != ExitCode.DONE) {
                 output.err().lines().forEach(terminal::note);
-                terminal.note(
-                        "warning: members of %s may still be running in %s"
-                                .formatted(name, stateRoot));
+                terminal.warning(
+                        "members of %s may still be running in %s".formatted(name, stateRoot));
                 return;
             }
             if (userStore.isPresent()) {
@@ -231,8 +230,8 @@ final class DemoShell implements AutoCloseable {
         try {
             store.clear(cluster, uid);
         } catch (OperatorException | IOException e) {
-            terminal.note(
-                    "warning: backups of %s may remain in %s: %s"
+            terminal.warning(
+                    "backups of %s may remain in %s: %s"
                             .formatted(cluster, store.address(), e.getMessage()));
         }
     }

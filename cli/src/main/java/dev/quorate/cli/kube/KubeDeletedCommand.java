@@ -96,8 +96,8 @@ public final class KubeDeletedCommand extends BaseCommand {
                                     "History ends at revision %d (%s)"
                                             .formatted(end.last(), Text.time(end.notAfter()))));
             for (var gap : found.gaps()) {
-                terminal.note(
-                        "warning: cannot search %s: %s"
+                terminal.warning(
+                        "cannot search %s: %s"
                                 .formatted(
                                         Revisions.text(gap.firstRevision(), gap.lastRevision()),
                                         Text.printable(String.join("; ", gap.reasons()))));

@@ -110,7 +110,7 @@ public final class KubeRestoreCommand extends BaseCommand {
             var config = Kubeconfig.read(kubeconfig(), Optional.ofNullable(context));
             try (var plan = service.plan(selection, wanted, config, terminal)) {
                 plan.point().explanation().forEach(terminal::note);
-                plan.point().warnings().forEach(warning -> terminal.note("warning: " + warning));
+                plan.point().warnings().forEach(terminal::warning);
                 var planned = change.dryRun ? service.validate(plan) : plan.result();
                 printPlan(planned);
                 var mismatch =

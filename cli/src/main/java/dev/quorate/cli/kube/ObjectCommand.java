@@ -181,7 +181,7 @@ abstract class ObjectCommand extends BaseCommand {
 
     /// Prints the warnings and returns the exit code.
     final int finish(ObjectReport<?> report) {
-        report.warnings().forEach(warning -> terminal().note("warning: " + warning));
+        report.warnings().forEach(terminal()::warning);
         return report.warnings().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 }

@@ -15,8 +15,8 @@ final class EvenVoterWarning {
         if (spec.members() % 2 != 0) {
             return ExitCode.DONE;
         }
-        terminal.note(
-                "warning: %d voters tolerate no more failures than %d; use an odd number"
+        terminal.warning(
+                "%d voters tolerate no more failures than %d; use an odd number"
                         .formatted(spec.members(), spec.members() - 1));
         terminal.next("quorate cluster scale %d -c %s".formatted(spec.members() + 1, spec.name()));
         return ExitCode.WARNINGS;

@@ -35,11 +35,11 @@ public final class QuarantineListCommand extends BaseCommand {
         try (var cluster = app().openManaged(option.name)) {
             terminal()
                     .print(
-                            new Items<>(services().quarantine().list(cluster, warnings::add)),
+                            new Items<>(services().quarantine().list(cluster, warnings)),
                             output.format,
                             this::printText);
         }
-        warnings.forEach(warning -> terminal().note("warning: " + warning));
+        warnings.forEach(terminal()::warning);
         return warnings.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 

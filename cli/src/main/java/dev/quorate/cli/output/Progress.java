@@ -55,10 +55,24 @@ public final class Progress implements ProgressListener.Transfer {
     }
 
     @Override
-    public void note(String line) {
+    public void report(Kind kind, String message) {
         close();
-        err.println(line);
+        err.println(format(kind, message));
         err.flush();
+    }
+
+    /// Returns a message as a terminal shows it.
+    public static String format(Kind kind, String message) {
+        return switch (kind) {
+            case NOTE -> message;
+            case DETAIL -> "  " + message;
+            case REMARK -> "note:  " + message;
+            case WARNING -> "warning: " + message;
+            case NEXT -> "next:  " + message.replace("\n", "\n       ");
+            case DONE -> "  ✔ " + message;
+            case SKIPPED -> "  - " + message;
+            case WAITING -> "  … " + message;
+        };
     }
 
     private void show() {

@@ -126,15 +126,15 @@ public final class DrDrillCommand extends BaseCommand {
             var error = Errors.toOperatorException(failed);
             if (error.failure() == Failure.BUSY) {
                 terminal()
-                        .note(
-                                "warning: the preconditions of an in-place restore were not"
+                        .warning(
+                                "the preconditions of an in-place restore were not"
                                         + " checked: "
                                         + Text.printable(error.problem()));
                 return ExitCode.DONE;
             }
             terminal()
-                    .note(
-                            "warning: an in-place restore would be refused: "
+                    .warning(
+                            "an in-place restore would be refused: "
                                     + Text.printable(error.problem()));
             // The further lines are ways to restore in spite of the problem.
             error.remedy().lines().findFirst().ifPresent(terminal()::next);

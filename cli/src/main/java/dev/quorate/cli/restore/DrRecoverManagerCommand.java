@@ -109,7 +109,7 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                             + new SpecDiff.Change(
                                     change.field(), change.before(), change.after(), false));
         }
-        cluster.warnings().forEach(warning -> terminal.note("warning: " + Text.printable(warning)));
+        cluster.warnings().forEach(warning -> terminal.warning(Text.printable(warning)));
         cluster.status()
                 .ifPresent(status -> {
                     terminal.data("");

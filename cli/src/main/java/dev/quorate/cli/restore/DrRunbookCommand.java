@@ -46,7 +46,7 @@ public final class DrRunbookCommand extends BaseCommand {
                 service.generate(option.name, store.address(spec.commandLine()), store.arguments());
         runbook.storeProblem()
                 .ifPresent(problem ->
-                        terminal.note("warning: the runbook has no backup details: " + problem));
+                        terminal.warning("the runbook has no backup details: " + problem));
         if (file == null) {
             runbook.lines().forEach(terminal::data);
         } else {

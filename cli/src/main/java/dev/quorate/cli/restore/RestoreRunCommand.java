@@ -160,7 +160,7 @@ public final class RestoreRunCommand extends BaseCommand {
         try (var scope = BackupScope.openForWriting(app(), name, Optional.empty())) {
             var _ = services().backups(scope).create(caller(), Duration.ofMinutes(1), terminal);
         } catch (OperatorException failed) {
-            terminal.note("warning: the restored cluster has no backup yet: " + failed.problem());
+            terminal.warning("the restored cluster has no backup yet: " + failed.problem());
             terminal.next("quorate backup now -c " + name);
         }
     }

@@ -57,7 +57,7 @@ public final class ScheduleListCommand extends BaseCommand {
         var schedules = listing.items();
         terminal().print(listing, output.format, _ -> print(schedules));
         if (!listing.daemonRunning() && !schedules.isEmpty()) {
-            terminal().note("warning: scheduled jobs do not run because the daemon is not running");
+            terminal().warning("scheduled jobs do not run because the daemon is not running");
             terminal().next(ServiceStatus.START_DAEMON);
         }
         return schedules.stream().anyMatch(schedule -> schedule.problem().isPresent())
@@ -124,7 +124,7 @@ public final class ScheduleListCommand extends BaseCommand {
                         terminal.note("Schedule %s is waiting: %s".formatted(name, reason)));
         if (schedule.problem().isPresent()) {
             var problem = schedule.problem().get();
-            terminal.note("warning: last %s run: %s".formatted(name, problem.text()));
+            terminal.warning("last %s run: %s".formatted(name, problem.text()));
             if (!problem.remedy().isEmpty()) {
                 terminal.next(problem.remedy());
             }

@@ -46,7 +46,7 @@ final class SnapshotView {
 
     /// Prints the warnings and returns the exit code.
     static int warn(Verified file, Terminal terminal) {
-        file.warnings().forEach(text -> terminal.note("warning: " + text));
+        file.warnings().forEach(terminal::warning);
         return file.warnings().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 }

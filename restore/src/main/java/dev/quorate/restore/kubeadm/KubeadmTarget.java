@@ -2,6 +2,7 @@ package dev.quorate.restore.kubeadm;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
 import dev.quorate.Text;
@@ -34,7 +35,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// The stacked etcd of a kubeadm control plane, as the target of a replacement. Each step ends on
@@ -52,7 +52,7 @@ public final class KubeadmTarget implements DataTarget {
     private final ControlPlane plane;
     private final ManagedTarget.Options options;
     private final InstantSource clock;
-    private final Consumer<String> notes;
+    private final NoticeListener notes;
     private Journal.@Nullable Writer journal;
 
     /// The steps, in order.
@@ -86,13 +86,13 @@ public final class KubeadmTarget implements DataTarget {
         }
     }
 
-    /// @param notes receives a line for each finished step, and warnings
+    /// @param notes receives each finished step, and warnings
     public KubeadmTarget(
             Cluster cluster,
             ControlPlane plane,
             ManagedTarget.Options options,
             InstantSource clock,
-            Consumer<String> notes) {
+            NoticeListener notes) {
         this.cluster = cluster;
         this.plane = plane;
         this.options = options;
@@ -292,7 +292,7 @@ public final class KubeadmTarget implements DataTarget {
         }
         writer.unplanned(Type.DONE, step.summary, "", clock.instant());
         var took = begun.elapsed();
-        notes.accept("  ✔ %s (%s)".formatted(step.completed, Text.duration(took)));
+        notes.done("%s (%s)".formatted(step.completed, Text.duration(took)));
     }
 
     private void startEtcd(List<Node> nodes, Deadline deadline)
@@ -313,8 +313,8 @@ public final class KubeadmTarget implements DataTarget {
                 memberWait = Deadline.after(MEMBER_WAIT);
             } else if (silent.isEmpty() || memberWait.expired()) {
                 for (var member : silent) {
-                    notes.accept(
-                            "warning: etcd at %s does not respond to this machine, so its data is not verified"
+                    notes.warning(
+                            "etcd at %s does not respond to this machine, so its data is not verified"
                                     .formatted(String.join(", ", member.member().peerUrls())));
                 }
                 return;

@@ -71,9 +71,8 @@ record StagedChanges(
         var other = left.fallbackFor(chain).orElseThrow(() -> refusal);
         Files.deleteIfExists(file);
         scratch.requireSpace(other.rawBytes());
-        listener.note(
-                "warning: %s; falling back to backup %s"
-                        .formatted(refusal.problem(), other.base().id()));
+        listener.warning(
+                "%s; falling back to backup %s".formatted(refusal.problem(), other.base().id()));
         return fetch(left, other, file, scratch, listener);
     }
 

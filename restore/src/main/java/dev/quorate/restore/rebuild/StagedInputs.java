@@ -72,8 +72,8 @@ public final class StagedInputs implements AutoCloseable {
             changes = null;
             Files.deleteIfExists(eventFile);
             scratch.requireSpace(other.get().rawBytes());
-            listener.note(
-                    "warning: %s; falling back to backup %s"
+            listener.warning(
+                    "%s; falling back to backup %s"
                             .formatted(damaged.problem(), other.get().base().id()));
             download(left, other.get(), scratch, listener);
             return;

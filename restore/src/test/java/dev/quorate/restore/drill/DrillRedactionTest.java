@@ -27,7 +27,7 @@ class DrillRedactionTest {
                 public void transferred(long bytes) {}
 
                 @Override
-                public void note(String line) {
+                public void report(Kind kind, String line) {
                     notes.add(line);
                 }
             };

@@ -79,7 +79,7 @@ class StagedChangesTest {
             public void transferred(long bytes) {}
 
             @Override
-            public void note(String line) {
+            public void report(Kind kind, String line) {
                 notes.add(line);
             }
         };

@@ -300,8 +300,7 @@ public record AdoptionService(AppContext app) {
                 try {
                     store.delete(ACCESS_CHECK);
                 } catch (OperatorException denied) {
-                    progress.note(
-                            "warning: retention cannot delete old backups: " + denied.problem());
+                    progress.warning("retention cannot delete old backups: " + denied.problem());
                 }
             }
             return takeover;
@@ -364,8 +363,8 @@ public record AdoptionService(AppContext app) {
             var created =
                     new BackupService(app.clock(), scope)
                             .create(caller, BACKUP_LOCK_TIMEOUT, progress);
-            created.warnings().forEach(warning -> progress.note("warning: " + warning));
-            created.caveats().forEach(warning -> progress.note("warning: " + warning));
+            created.warnings().forEach(progress::warning);
+            created.caveats().forEach(progress::warning);
             var key = scope.trustedKey().orElseThrow();
             var signer = key.fingerprint();
             var arguments = new ArrayList<>(scope.address().arguments());
@@ -409,7 +408,7 @@ public record AdoptionService(AppContext app) {
                     .equals(current.external().map(AdoptionService::connection))) {
                 ConnectionCheck.run(desired.external().orElseThrow(), app.clock())
                         .warnings()
-                        .forEach(warning -> progress.note("warning: " + warning));
+                        .forEach(progress::warning);
             }
             if (!desired.backup().store().equals(current.backup().store())) {
                 checkStore(desired, List.of(), false, progress);

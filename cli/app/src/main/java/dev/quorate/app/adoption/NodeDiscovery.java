@@ -3,7 +3,9 @@ package dev.quorate.app.adoption;
 import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.EtcdDiscovery.Found;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.SshConnection;
@@ -26,7 +28,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -265,9 +266,9 @@ public final class NodeDiscovery {
 
     /// Reads the credentials that the final settings expect in the state directory.
     ///
-    /// @param report receives a sentence about each copy
+    /// @param progress receives a sentence about each copy
     /// @return the content by destination
-    public Map<Path, String> copies(ExternalSpec spec, Consumer<String> report) {
+    public Map<Path, String> copies(ExternalSpec spec, ProgressListener progress) {
         var copies = new HashMap<Path, String>();
         for (var node : nodes.stream().limit(1).toList()) {
             var own = node.found().spec();
@@ -275,9 +276,10 @@ public final class NodeDiscovery {
                     .filter(_ -> spec.caFile().equals(Optional.of(state.copiedCaFile())))
                     .ifPresent(file -> {
                         copies.put(state.copiedCaFile(), certificates(read(node, file)));
-                        report.accept(
-                                "the CA certificate is copied from %s on %s"
-                                        .formatted(file, node.label()));
+                        progress.remark(
+                                Text.printable(
+                                        "the CA certificate is copied from %s on %s"
+                                                .formatted(file, node.label())));
                     });
             own.client()
                     .filter(_ ->
@@ -291,10 +293,11 @@ public final class NodeDiscovery {
                                 state.copiedClientFile(),
                                 certificates(read(node, client.certFile()))
                                         + read(node, client.keyFile()));
-                        report.accept(
-                                "the client certificate and its key are copied from %s on %s"
-                                        .formatted(client.certFile(), node.label()));
-                        report.accept("after they are renewed there, run this command again");
+                        progress.remark(
+                                Text.printable(
+                                        "the client certificate and its key are copied from %s on %s"
+                                                .formatted(client.certFile(), node.label())));
+                        progress.remark("after they are renewed there, run this command again");
                     });
         }
         return copies;

@@ -102,8 +102,8 @@ public record BackupService(InstantSource clock, BackupScope scope) {
         if (scope.cluster().orElseThrow().spec().backup().recipients().isEmpty()
                 && scope.address() instanceof StoreAddress.S3 s3
                 && s3.options().isRemotePlaintext()) {
-            progress.note(
-                    "warning: the backup is uploaded unencrypted over HTTP; use an https endpoint"
+            progress.warning(
+                    "the backup is uploaded unencrypted over HTTP; use an https endpoint"
                             + " or set backup.encryption.recipients in the spec");
         }
     }

@@ -86,8 +86,8 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
         if (cluster.spec().backup().store().orElse(null) instanceof StoreAddress.Directory(var path)
                 && path.startsWith(state.root())
                 && !path.equals(state.store())) {
-            progress.note(
-                    "note:  backups of an earlier cluster \"%s\" exist; new backups go to %s"
+            progress.remark(
+                    "backups of an earlier cluster \"%s\" exist; new backups go to %s"
                             .formatted(cluster.name(), path));
         }
     }

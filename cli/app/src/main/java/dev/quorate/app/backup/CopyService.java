@@ -129,8 +129,8 @@ public record CopyService(BackupScope scope, InstantSource clock) {
                                     "%s is missing or corrupt in %s"
                                             .formatted(what, scope.address())));
             if (done.unexplainedStart()) {
-                transfer.note(
-                        "note:  without the signing key, the copy cannot record that older segments"
+                transfer.remark(
+                        "without the signing key, the copy cannot record that older segments"
                                 + " had been pruned; backup verify may report them as missing");
             }
             return new Copied(

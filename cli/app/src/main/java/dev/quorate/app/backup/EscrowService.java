@@ -66,18 +66,18 @@ public record EscrowService(StateDirectory directory, InstantSource clock) {
                                 : uploads.get(i).get();
                 if (problem.isPresent()) {
                     Escrow.recordFailure(outdated.get(i), problem.get());
-                    progress.note(
-                            "warning: the escrow of cluster \"%s\" is outdated: %s"
+                    progress.warning(
+                            "the escrow of cluster \"%s\" is outdated: %s"
                                     .formatted(name, Text.printable(problem.get())));
-                    progress.note(
-                            "next:  quorate backup now -c %s  # uploads it; the daemon also retries"
+                    progress.next(
+                            "quorate backup now -c %s  # uploads it; the daemon also retries"
                                     .formatted(name));
                 }
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } catch (IOException | UncheckedIOException | OperatorException | ExecutionException e) {
-            progress.note("warning: cannot update the escrows: " + e.getMessage());
+            progress.warning("cannot update the escrows: " + e.getMessage());
         } finally {
             threads.shutdownNow();
         }

@@ -87,8 +87,8 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
                                 .filter(entry -> !log.decryptable(entry))
                                 .count();
                 if (closed > 0) {
-                    progress.note(
-                            "warning: the given identities do not open %s, so only checksums and signatures are checked there"
+                    progress.warning(
+                            "the given identities do not open %s, so only checksums and signatures are checked there"
                                     .formatted(Text.count(closed, "segment")));
                 }
             }
@@ -122,8 +122,8 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
                         ? Optional.of(cluster.get().pki().signer())
                         : Optional.<SigningKey>empty();
         if (signer.isEmpty() && cluster.isPresent()) {
-            progress.note(
-                    "warning: the results will not be saved: %s belongs to another user or a newer version of Quorate"
+            progress.warning(
+                    "the results will not be saved: %s belongs to another user or a newer version of Quorate"
                             .formatted(scope.stateDirectory().root()));
         }
         return new RepositoryCheck(

@@ -45,7 +45,7 @@ public record WindowInfo(
         }
 
         public String warning() {
-            return "warning: cannot use %s: %s".formatted(object, Text.printable(reason));
+            return "cannot use %s: %s".formatted(object, Text.printable(reason));
         }
     }
 

@@ -12,6 +12,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Renews due certificates for the daemon. Takes the lock for one member at a time, so that an
@@ -38,10 +39,10 @@ public record AutomaticRenewal(InstantSource clock) implements CertificateRenewe
     private List<TlsEndpoint> endpoints(Cluster cluster) throws IOException, InterruptedException {
         var orders = cluster.state().suspensions();
         var now = clock.instant();
-        return TlsEndpoint.of(
-                        cluster,
-                        warning -> LOG.atWarn().addKeyValue("cluster", cluster.name()).log(warning))
-                .stream()
+        var skipped = new ArrayList<String>();
+        var all = TlsEndpoint.of(cluster, skipped);
+        skipped.forEach(host -> LOG.atWarn().addKeyValue("cluster", cluster.name()).log(host));
+        return all.stream()
                 .filter(endpoint -> !orders.inMaintenance(endpoint.member(), now))
                 .toList();
     }

@@ -3,6 +3,7 @@ package dev.quorate.app.certs;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
@@ -91,7 +92,7 @@ public record CertificateService(AppContext app) {
     public Report status(Cluster cluster, Duration timeout)
             throws IOException, InterruptedException {
         var skipped = new ArrayList<String>();
-        var handshakes = handshakes(cluster, TlsEndpoint.of(cluster, skipped::add), timeout);
+        var handshakes = handshakes(cluster, TlsEndpoint.of(cluster, skipped), timeout);
         var items = new ArrayList<CertificateInfo>();
         for (var status : CertificateStatus.of(cluster.pki(), app.clock().instant())) {
             var serial = status instanceof Usable usable ? usable.serial() : "";
@@ -219,7 +220,7 @@ public record CertificateService(AppContext app) {
     public PlannedRenewal preview(Cluster cluster, RenewalRequest request)
             throws IOException, InterruptedException {
         var skipped = new ArrayList<String>();
-        var endpoints = TlsEndpoint.of(cluster, skipped::add);
+        var endpoints = TlsEndpoint.of(cluster, skipped);
         var member = request.member();
         if (member != null) {
             endpoints = endpoints.stream().filter(endpoint -> endpoint.matches(member)).toList();
@@ -273,8 +274,9 @@ public record CertificateService(AppContext app) {
             for (var due : planned.intent().due()) {
                 if (report.steps().stream()
                         .noneMatch(ran -> ran.step().equals(due.step().summary()))) {
-                    progress.note(
-                            "  - Skipped %s: the member was removed, or its host cannot be inspected"
+                    progress.report(
+                            NoticeListener.Kind.SKIPPED,
+                            "Skipped %s: the member was removed, or its host cannot be inspected"
                                     .formatted(due.member().orElseThrow().member()));
                 }
             }

@@ -14,6 +14,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.state.LockManager.HeldLock;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -58,7 +59,7 @@ record RenewalExecutor(Cluster cluster, HeldLock lock) implements StepRunner {
         cluster.pki()
                 .issueClient(ClusterPki.OWN_CLIENT, validity, cluster.context().clock().instant());
         var clientPorts =
-                TlsEndpoint.of(cluster, _ -> {}).stream()
+                TlsEndpoint.of(cluster, new ArrayList<>()).stream()
                         .filter(endpoint -> endpoint.kind() == Kind.SERVER)
                         .toList();
         return notListening(

@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /// A member's peer port or client port, each of which serves its own certificate.
 ///
@@ -29,7 +28,7 @@ public record TlsEndpoint(String member, Optional<MemberId> id, HostSpec host, K
     /// host. Hosts that cannot be inspected are skipped.
     ///
     /// @param skipped receives a warning for each skipped host
-    public static List<TlsEndpoint> of(Cluster cluster, Consumer<String> skipped)
+    public static List<TlsEndpoint> of(Cluster cluster, List<String> skipped)
             throws IOException, InterruptedException {
         var uid = cluster.record().uid();
         var endpoints = new ArrayList<TlsEndpoint>();
@@ -38,7 +37,7 @@ public record TlsEndpoint(String member, Optional<MemberId> id, HostSpec host, K
             inspection
                     .problem()
                     .ifPresent(reason ->
-                            skipped.accept(
+                            skipped.add(
                                     "skipped the certificates on host %s: %s"
                                             .formatted(host.name(), reason)));
             inspection

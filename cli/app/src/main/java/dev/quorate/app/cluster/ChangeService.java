@@ -224,8 +224,8 @@ public record ChangeService(AppContext app) {
             if (!at.spec().draining() || MemberHosts.mayHaveMember(view, at)) {
                 hosts.add(at.spec());
             } else {
-                progress.note(
-                        "note:  host %s is no longer managed; %s"
+                progress.remark(
+                        "host %s is no longer managed; %s"
                                 .formatted(
                                         at.name(),
                                         at.reachable()

@@ -92,8 +92,8 @@ public record MemberService(AppContext app, ChangeService changes) {
                 "member add %s-c %s".formatted(host == null ? "" : host + " ", cluster.name());
         var interrupted = interruptedAdd(cluster, command);
         if (interrupted.filter(Operation::succeeded).isPresent()) {
-            progress.note(
-                    "note:  the daemon finished the interrupted `member add`; run the command again"
+            progress.remark(
+                    "the daemon finished the interrupted `member add`; run the command again"
                             + " to add another member");
         }
         var desired = interrupted.isPresent() ? cluster.spec() : withOneMoreVoter(cluster, host);

@@ -44,7 +44,7 @@ public record OperationService(AppContext app, ChangeService changes) {
     public Listing list(boolean all, ProgressListener progress) throws IOException {
         var warnings = new ArrayList<String>();
         var operations = readAll(warnings);
-        warnings.forEach(progress::note);
+        warnings.forEach(progress::warning);
         var latest = new HashMap<String, JournaledOperation>();
         operations.forEach(operation -> latest.put(operation.cluster(), operation));
         var items =
@@ -68,7 +68,7 @@ public record OperationService(AppContext app, ChangeService changes) {
                         .filter(each -> each.operation().id().equals(id))
                         .findFirst();
         if (found.isEmpty()) {
-            warnings.forEach(progress::note);
+            warnings.forEach(progress::warning);
             throw ErrorCode.NOT_FOUND.error(
                     "operation \"%s\" not found in %s"
                             .formatted(id, app.stateDirectory().stateStore().location("")),
@@ -153,7 +153,7 @@ public record OperationService(AppContext app, ChangeService changes) {
             } catch (OperatorException | IOException unreadable) {
                 var failure = Errors.toOperatorException(unreadable);
                 warnings.add(
-                        "warning: %s: %s"
+                        "%s: %s"
                                 .formatted(
                                         name,
                                         Text.printable(

@@ -19,7 +19,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /// Lists and deletes quarantined member data.
 public record QuarantineService(InstantSource clock) {
@@ -37,7 +36,7 @@ public record QuarantineService(InstantSource clock) {
     /// Returns the quarantined data on all hosts of a cluster.
     ///
     /// @param warnings receives a message for each server that cannot be read
-    public List<Item> list(Cluster cluster, Consumer<String> warnings) throws IOException {
+    public List<Item> list(Cluster cluster, List<String> warnings) throws IOException {
         var items = new ArrayList<Item>();
         for (var host : cluster.spec().hosts()) {
             for (var data : list(cluster, host, warnings)) {
@@ -54,13 +53,12 @@ public record QuarantineService(InstantSource clock) {
         return items;
     }
 
-    private static List<QuarantinedData> list(
-            Cluster cluster, HostSpec host, Consumer<String> warnings) throws IOException {
+    private static List<QuarantinedData> list(Cluster cluster, HostSpec host, List<String> warnings)
+            throws IOException {
         try {
             return cluster.hosts().listQuarantined(host);
         } catch (ConnectException | SshException failed) {
-            warnings.accept(
-                    "host %s is not listed: %s".formatted(host.name(), failed.getMessage()));
+            warnings.add("host %s is not listed: %s".formatted(host.name(), failed.getMessage()));
             return List.of();
         }
     }

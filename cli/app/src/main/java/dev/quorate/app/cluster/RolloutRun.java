@@ -89,10 +89,10 @@ record RolloutRun(AppContext app, ChangeService changes) {
                 // A restore uses the etcd version of its snapshot.
                 backUp(cluster, timeouts, caller, progress);
             } catch (OperatorException | IOException failed) {
-                progress.note(
-                        "warning: there is no backup with the new version yet: "
+                progress.warning(
+                        "there is no backup with the new version yet: "
                                 + Errors.toOperatorException(failed).problem());
-                progress.note("next:  quorate backup now -c " + cluster.name());
+                progress.next("quorate backup now -c " + cluster.name());
             }
         }
         return result;
@@ -127,8 +127,8 @@ record RolloutRun(AppContext app, ChangeService changes) {
                 cluster.hosts().install(host.spec(), to);
             }
         }
-        progress.note(
-                "  ✔ Installed etcd %s on %s"
+        progress.done(
+                "Installed etcd %s on %s"
                         .formatted(to.version(), Text.count(hosts.size(), "host")));
     }
 
@@ -139,8 +139,8 @@ record RolloutRun(AppContext app, ChangeService changes) {
             var created =
                     new BackupService(app.clock(), scope)
                             .create(caller, timeouts.operation(), progress);
-            created.warnings().forEach(warning -> progress.note("warning: " + warning));
-            progress.note("  ✔ Created and verified backup " + created.backup().id());
+            created.warnings().forEach(progress::warning);
+            progress.done("Created and verified backup " + created.backup().id());
             return created.backup().source().manifest();
         }
     }

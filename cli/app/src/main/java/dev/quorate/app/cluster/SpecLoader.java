@@ -133,8 +133,8 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
             throw new SpecResult.Invalid(file.toString(), problems, false).toException();
         }
         if (uploadsUnencrypted(spec.backup())) {
-            progress.note(
-                    "warning: backups will be uploaded unencrypted over HTTP; use an https endpoint"
+            progress.warning(
+                    "backups will be uploaded unencrypted over HTTP; use an https endpoint"
                             + " or set backup.encryption.recipients");
         }
         if (spec.etcd().flags().isEmpty()) {

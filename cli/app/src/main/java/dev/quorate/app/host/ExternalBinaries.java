@@ -1,6 +1,7 @@
 package dev.quorate.app.host;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.EtcdReleaseService;
@@ -104,9 +105,9 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
                     progress.note("Copied etcd %s from %s".formatted(version, copy.detail()));
                     copy.digests()
                             .forEach((binary, digest) ->
-                                    progress.note(
-                                            "  %-8s sha256:%s"
-                                                    .formatted(binary.fileName(), digest)));
+                                    progress.report(
+                                            NoticeListener.Kind.DETAIL,
+                                            "%-8s sha256:%s".formatted(binary.fileName(), digest)));
                     return copy;
                 } catch (IOException failed) {
                     reasons.add("%s on %s: %s".formatted(endpoint, place, failed.getMessage()));

@@ -146,8 +146,7 @@ public record ServerCheck(AppContext app, Servers servers) {
                 try {
                     var _ = servers.connect(app, host).run("true", List.of(), LOGIN_TIMEOUT);
                 } catch (ConnectException silent) {
-                    progress.note(
-                            "warning: host %s: %s".formatted(host.name(), silent.getMessage()));
+                    progress.warning("host %s: %s".formatted(host.name(), silent.getMessage()));
                 } catch (IOException failed) {
                     throw Errors.toOperatorException(failed).withUnchanged("Nothing was changed.");
                 }
@@ -166,7 +165,7 @@ public record ServerCheck(AppContext app, Servers servers) {
             report = report(probes);
         }
         report.with(CheckStatus.WARNING)
-                .forEach(item -> progress.note("warning: " + Text.printable(item.describe())));
+                .forEach(item -> progress.warning(Text.printable(item.describe())));
         var failed = report.with(CheckStatus.FAILED);
         if (!failed.isEmpty()) {
             throw ErrorCode.HOST_CHECK_FAILED

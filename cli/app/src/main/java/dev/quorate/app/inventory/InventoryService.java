@@ -74,8 +74,8 @@ public record InventoryService(
                 var _ = scan();
             }
         } catch (OperatorException | IOException failed) {
-            progress.note(
-                    "warning: the recovery window in cluster status may be outdated: "
+            progress.warning(
+                    "the recovery window in cluster status may be outdated: "
                             + failed.getMessage());
         }
     }

@@ -151,9 +151,8 @@ public record ScheduleService(AppContext app, JobSource jobs) {
                 jobs.scan(cluster);
             } catch (OperatorException | IOException e) {
                 // The job itself has completed, so its result is still reported.
-                progress.note(
-                        "warning: cannot update the summary of the backup store: "
-                                + e.getMessage());
+                progress.warning(
+                        "cannot update the summary of the backup store: " + e.getMessage());
             }
             return new RunResult(cluster.name(), run.kind(), ScheduleInfo.Run.of(run));
         }

@@ -55,8 +55,8 @@ public record DefragService(ChangeService changes, InstantSource clock) {
             throws IOException, InterruptedException {
         var revision = view.revision();
         if (cluster.spec().backup().archive().isEmpty()) {
-            progress.note(
-                    "warning: archiving is disabled, so compacted revisions can be restored only"
+            progress.warning(
+                    "archiving is disabled, so compacted revisions can be restored only"
                             + " from existing snapshots");
             return revision;
         }
@@ -87,8 +87,8 @@ public record DefragService(ChangeService changes, InstantSource clock) {
             if (limit == 0 && required) {
                 throw ErrorCode.UNSAFE.error(problem, remedy);
             }
-            progress.note("warning: " + problem);
-            progress.note("next:  " + remedy.replace("\n", "\n       "));
+            progress.warning(problem);
+            progress.next(remedy);
         }
         return limit;
     }

@@ -146,8 +146,8 @@ public record LoadTestService(ChangeService changes) {
                         && !sender.join(plan.duration().dividedBy(3))) {
                     stopped = Optional.of(restartLeader(cluster, timeouts, caller, progress));
                     if (load.isDone()) {
-                        progress.note(
-                                "warning: the load ended before the member was healthy again; use a"
+                        progress.warning(
+                                "the load ended before the member was healthy again; use a"
                                         + " longer --duration");
                     }
                 }

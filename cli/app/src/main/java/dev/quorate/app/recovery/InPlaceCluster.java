@@ -85,7 +85,7 @@ record InPlaceCluster(
                                 ControlPlane.read(cluster, app.stateRoot()),
                                 run,
                                 app.clock(),
-                                progress::note);
+                                progress);
             }
         } else {
             target = new ManagedTarget(cluster.context(), spec, run);

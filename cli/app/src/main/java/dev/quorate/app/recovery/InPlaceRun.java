@@ -142,8 +142,8 @@ record InPlaceRun(InPlaceCluster cluster) {
                         serving.updateAndGet(
                                 time -> phase == Phase.VERIFY ? time : clock.instant()));
         if (members.size() < last.placements().size()) {
-            progress.note(
-                    "warning: only %d of the %d restored members are reachable and have their data"
+            progress.warning(
+                    "only %d of the %d restored members are reachable and have their data"
                             .formatted(members.size(), last.placements().size()));
         }
         // Without a backup in the new lineage, --latest would mean the data that was just replaced.
@@ -156,8 +156,8 @@ record InPlaceRun(InPlaceCluster cluster) {
                                     cluster.app().stateDirectory(), handle, cluster.app().clock())
                             .scan();
         } catch (OperatorException | IOException failed) {
-            progress.note(
-                    "warning: status shows the old recovery window until the daemon can list the"
+            progress.warning(
+                    "status shows the old recovery window until the daemon can list the"
                             + " backup store");
         }
         replacement.finish();
@@ -234,8 +234,8 @@ record InPlaceRun(InPlaceCluster cluster) {
             throw interrupted;
         } catch (OperatorException | IOException failed) {
             cluster.progress()
-                    .note(
-                            "warning: %s: %s"
+                    .warning(
+                            "%s: %s"
                                     .formatted(
                                             warning,
                                             Text.printable(

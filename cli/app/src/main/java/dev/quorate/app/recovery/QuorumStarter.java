@@ -65,7 +65,7 @@ public record QuorumStarter(
                 if (failed.failure() == Failure.BUSY || failed.failure() == Failure.INTERRUPTED) {
                     throw failed;
                 }
-                progress.note("warning: " + failed.problem());
+                progress.warning(failed.problem());
             }
         }
         return awaitElection() ? result : Optional.empty();

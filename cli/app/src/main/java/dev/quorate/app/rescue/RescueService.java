@@ -170,7 +170,7 @@ public final class RescueService implements Closeable {
                 "Read %s: %s (verdict: %s)"
                         .formatted(directory.path(), result.source(), result.verdict().label()));
         if (!damage.isEmpty()) {
-            progress.note("warning: " + damage);
+            progress.warning(damage);
         }
         return file;
     }
@@ -216,8 +216,8 @@ public final class RescueService implements Closeable {
         }
         var minor = found.stream().max(Comparator.naturalOrder());
         if (minor.isEmpty() && wanted.isEmpty()) {
-            progress.note(
-                    "warning: the data does not show its etcd version, so %s is assumed; set another with --etcd-version"
+            progress.warning(
+                    "the data does not show its etcd version, so %s is assumed; set another with --etcd-version"
                             .formatted(EtcdVersion.DEFAULT.line()));
         }
         var data = minor.flatMap(ForeignSnapshot::release);

@@ -75,12 +75,7 @@ public record DrillService(AppContext app, BackupScope scope) {
                     new DrillRunner.Listeners(
                             progress.steps(),
                             transfer,
-                            corruption ->
-                                    transfer.note(
-                                            "next:  "
-                                                    + corruption
-                                                            .remedy()
-                                                            .replace("\n", "\n       "))));
+                            corruption -> transfer.next(corruption.remedy())));
         }
     }
 

@@ -93,8 +93,8 @@ public final class RestoreSources implements SnapshotHistorySearch {
         var backups = repository.catalog();
         var replaced = repository.successions().replacement(key).map(Replacement::text);
         replaced.ifPresent(text ->
-                progress.note(
-                        "warning: %s; to use its newer backups, pass the fingerprint that it printed with --trust"
+                progress.warning(
+                        "%s; to use its newer backups, pass the fingerprint that it printed with --trust"
                                 .formatted(text)));
         var log = scope.log();
         var segments = log.catalog();

@@ -121,8 +121,8 @@ record RestoredSpec(
             if (!Files.isDirectory(path)
                     && !path.equals(state.store())
                     && !state.isAssignedStore(path)) {
-                progress.note(
-                        "warning: backups of the new cluster will fail until the directory %s exists"
+                progress.warning(
+                        "backups of the new cluster will fail until the directory %s exists"
                                 .formatted(path));
             }
             return false;
@@ -139,7 +139,7 @@ record RestoredSpec(
                 return true;
             }
             // The data may come from a copy of the store. Recovery must not wait for the original.
-            progress.note("warning: backups of the new cluster may fail: " + failed.problem());
+            progress.warning("backups of the new cluster may fail: " + failed.problem());
             return false;
         }
     }

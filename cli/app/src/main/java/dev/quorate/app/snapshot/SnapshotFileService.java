@@ -252,7 +252,7 @@ public record SnapshotFileService(AppContext app) {
             var name = "file-" + snapshot.report().sha256().substring(0, NAME_DIGITS);
             var draft = snapshot.draft(name, new AgeRecipients(List.of()), BuildVersion.read());
             if (!snapshot.report().trailerPresent()) {
-                transfer.note("warning: " + NO_CHECKSUM);
+                transfer.warning(NO_CHECKSUM);
             }
             var complete = snapshot.withTrailer(unpacked);
             var store =

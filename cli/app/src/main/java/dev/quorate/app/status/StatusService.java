@@ -291,9 +291,8 @@ public record StatusService(AppContext app) {
     /// Warns that a cluster's files in the state directory cannot be read.
     public static void warnUnreadable(ProgressListener progress, String cluster, Exception cause) {
         var error = Errors.toOperatorException(cause);
-        progress.note(
-                "warning: %s: %s"
-                        .formatted(cluster, Text.printable(error.problem().replace("\n", "; "))));
-        error.remedy().lines().forEach(line -> progress.note("next:  " + line));
+        progress.warning(
+                "%s: %s".formatted(cluster, Text.printable(error.problem().replace("\n", "; "))));
+        error.remedy().lines().forEach(progress::next);
     }
 }
