@@ -28,7 +28,7 @@ class StoredFormatsTest {
             List.of(
                     "app.activity.BackupResults",
                     "app.activity.PrefixWrites",
-                    "app.activity.StoreListing",
+                    "app.inventory.StoreListing",
                     "app.access.Credentials$Credential",
                     "app.access.DashboardAddress",
                     "app.notify.Outbox$OutboxFile",
