@@ -133,7 +133,7 @@ public record Recording(
         var sides = line.split(" -> ", 2);
         var words = sides[1].split("; ", 2);
         return sides[1].startsWith("members ")
-                ? new Step(ClusterAction.parse(sides[0]), "", told[1])
+                ? new Step(ClusterAction.parse(sides[0]), "", sides[1])
                 : new Step(ClusterAction.parse(sides[0]), words[0], words[1]);
     }
 }
