@@ -30,7 +30,7 @@ public record Shell(Path home, InstantSource clock) {
 
     /// Registers a single-member cluster without starting it.
     public void register(String name) throws IOException {
-        new TestState(home).register(name);
+        new TestState(home).register(name, clock);
     }
 
     public Result run(String... arguments) {

@@ -27,10 +27,15 @@ public record TestState(Path home) {
 
     /// Registers a single-member cluster without starting it.
     public void register(String name) throws IOException {
+        register(name, InstantSource.system());
+    }
+
+    public void register(String name, InstantSource clock) throws IOException {
+        var app = new AppContext(variables(), clock, home.getFileSystem());
         var spec =
                 new LocalClusterSpec(FreePorts.of(home), Set.of())
                         .create(name, 1, EtcdVersion.DEFAULT, home.resolve("data"));
-        try (var cluster = app().clusters().prepare(spec, "", Optional.empty())) {
+        try (var cluster = app.clusters().prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));
         }
     }
