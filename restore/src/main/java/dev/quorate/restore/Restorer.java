@@ -76,7 +76,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
             var scratch = ScratchDirectory.at(cluster.state().scratch());
             // Once one member has its data, all others must get the same.
             var parts =
-                    cluster.hasSteps()
+                    cluster.state().journal().hasSteps()
                             ? source.resuming(
                                     RestoreCheckpoint.read(cluster.state())
                                             .flatMap(RestoreCheckpoint::leases))
@@ -142,7 +142,8 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
                 } catch (OperatorException | IOException left) {
                     failed.addSuppressed(left);
                 }
-                if (failed instanceof OperatorException error && cluster.hasSteps()) {
+                if (failed instanceof OperatorException error
+                        && cluster.state().journal().hasSteps()) {
                     throw error.after(
                             "The members have their data, or part of it. The restore is"
                                     + " unfinished.");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -25,12 +26,22 @@ import java.util.Optional;
 
 /// Tests when the daemon opens its HTTP port.
 class HttpListenerTest {
+    private long nanos;
     @TempDir Path root;
 
     static HttpListener listener(Path root, ListenAddress address) {
+        return listener(root, address, MonotonicClock.SYSTEM);
+    }
+
+    private static HttpListener listener(Path root, ListenAddress address, MonotonicClock clock) {
         var app = new AppContext(Map.of("QUORATE_HOME", root.toString()), InstantSource.system());
         return HttpListener.of(
-                app, new Metrics("1", app.clock()), AgeIdentities.NONE, address, Optional.empty());
+                app,
+                new Metrics("1", app.clock()),
+                AgeIdentities.NONE,
+                address,
+                Optional.empty(),
+                clock);
     }
 
     @Test
@@ -54,13 +65,14 @@ class HttpListenerTest {
     void retriesTheDefaultPortUntilItIsFree() throws IOException {
         var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var number = taken.getLocalPort();
-        try (var port = listener(root, at(number, false))) {
+        try (var port = listener(root, at(number, false), () -> nanos)) {
             port.start();
             taken.close();
             port.retry();
             assertThat(serves(number)).as("before the retry interval has passed").isFalse();
 
-            port.retry(System.nanoTime() + 6_000_000_000L);
+            nanos += 6_000_000_000L;
+            port.retry();
             assertThat(serves(number)).isTrue();
         }
         assertThat(serves(number)).as("after closing").isFalse();
@@ -74,9 +86,10 @@ class HttpListenerTest {
                     attempts.add(address);
                     throw new IOException("not expected");
                 };
-        try (var port = new HttpListener(new ListenAddress.Off(), opener)) {
+        try (var port = new HttpListener(new ListenAddress.Off(), opener, () -> nanos)) {
             port.start();
-            port.retry(System.nanoTime() + 6_000_000_000L);
+            nanos += 6_000_000_000L;
+            port.retry();
         }
         assertThat(attempts).isEmpty();
     }

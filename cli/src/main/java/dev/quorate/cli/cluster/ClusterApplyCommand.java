@@ -100,9 +100,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
                         new CertificateService.RenewalRequest(
                                 null, false, change.lockTimeout(), change.timeout),
                         terminal);
-        planned.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
+        planned.skippedHosts().forEach(terminal::warning);
         var verified =
-                planned.plan().isEmpty()
+                planned.steps().isEmpty()
                         || service.apply(cluster, planned, caller(), terminal).verified();
         var complete = verified && planned.skippedHosts().isEmpty();
         if (!complete) {

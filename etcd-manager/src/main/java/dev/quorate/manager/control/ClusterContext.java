@@ -11,6 +11,7 @@ import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.apply.StepRunner;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.control.OperationRunner.RunControl;
 import dev.quorate.manager.etcd.Etcd;
@@ -79,8 +80,12 @@ public record ClusterContext(
         return state.record();
     }
 
-    ManagedSpec spec() throws IOException {
-        return subject.spec().requireManaged();
+    ClusterSpec spec() throws IOException {
+        return subject.spec();
+    }
+
+    ManagedSpec managedSpec() throws IOException {
+        return spec().requireManaged();
     }
 
     ExpectedOwner owner() throws IOException {
@@ -196,7 +201,7 @@ public record ClusterContext(
             Optional<RestoredData> restoredData,
             OperationListener listener)
             throws IOException, InterruptedException {
-        var spec = spec();
+        var spec = managedSpec();
         // Indexes observed during the operation are also used to detect rollbacks.
         var indexes = new TreeMap<>(state.appliedIndexes());
         var historyBuilder = historyBuilder(indexes);
@@ -250,7 +255,7 @@ public record ClusterContext(
     /// Runs or resumes a defragmentation of a managed cluster.
     public OperationReport defragment(Request request, HeldLock lock, OperationListener listener)
             throws IOException, InterruptedException {
-        var spec = spec();
+        var spec = managedSpec();
         var observer = observer(spec, Duration.ZERO);
         return defragment(
                 request,
@@ -265,15 +270,80 @@ public record ClusterContext(
             OperationRunner.ViewSupplier views,
             OperationListener listener)
             throws IOException, InterruptedException {
-        var spec = subject.spec();
+        var spec = spec();
+        return run(
+                request,
+                lock,
+                open(request, spec, lock),
+                views,
+                new DatabaseMaintainer(spec, etcd),
+                listener);
+    }
+
+    /// Runs a renewal. Its intent is not stored, so it neither supersedes an interrupted operation
+    /// nor is blocked by one: that operation may need valid certificates to resume. A killed
+    /// renewal is not resumed either, because the certificates that it missed are still due.
+    public OperationReport renew(
+            Request request, HeldLock lock, StepRunner executor, OperationListener listener)
+            throws IOException, InterruptedException {
+        var spec = managedSpec();
+        var journal = state.journal();
+        var killed =
+                journal.operations().stream()
+                        .filter(earlier -> earlier.kind().equals("renew") && !earlier.closed())
+                        .toList();
+        var now = clock.instant();
+        var writer =
+                journal.beginUnplanned(
+                        "renew", request.user(), request.command(), lock.epoch(), now);
+        try {
+            var report =
+                    run(
+                            request,
+                            lock,
+                            new Opened(writer, now),
+                            () -> observeHosts(spec),
+                            executor,
+                            listener);
+            for (var earlier : killed) {
+                journal.resume(earlier, lock.epoch())
+                        .close("superseded by: " + request.command(), clock.instant());
+            }
+            return report;
+        } catch (OperatorException | IOException | InterruptedException failed) {
+            if (writer.written().getLast().type() != JournalEntry.Type.CLOSED) {
+                writer.close(
+                        failed instanceof InterruptedException
+                                ? "interrupted"
+                                : "failed: " + failed.getMessage(),
+                        clock.instant());
+            }
+            throw failed;
+        }
+    }
+
+    /// Omits the member list, so that the journal does not take a renewal for a reconciled
+    /// membership.
+    private ClusterView observeHosts(ManagedSpec spec) throws IOException, InterruptedException {
+        var view = observe(spec, ProbeTimeout.NORMAL, Probes.BRIEF, Observer.Purpose.STATUS);
+        return new ClusterView(view.at(), Optional.empty(), view.hosts());
+    }
+
+    private OperationReport run(
+            Request request,
+            HeldLock lock,
+            Opened opened,
+            OperationRunner.ViewSupplier views,
+            StepRunner executor,
+            OperationListener listener)
+            throws IOException, InterruptedException {
         var history = historyBuilder(state.appliedIndexes());
         var steady = clock.steady();
         var begun = steady.instant();
-        var opened = open(request, spec, lock);
         return new OperationRunner(
-                        spec,
+                        spec(),
                         views,
-                        new DatabaseMaintainer(spec, etcd),
+                        executor,
                         Optional.empty(),
                         RunControl.of(lock),
                         steady,
@@ -383,6 +453,7 @@ public record ClusterContext(
                     Intent.Restart _,
                     Intent.Rollout _,
                     Intent.RotateCa _,
+                    Intent.Renew _,
                     Intent.Defragment _,
                     Intent.MoveLeader _,
                     Intent.Destroy _ ->
@@ -470,6 +541,7 @@ public record ClusterContext(
                             Intent.Restart _,
                             Intent.Rollout _,
                             Intent.RotateCa _,
+                            Intent.Renew _,
                             Intent.Defragment _,
                             Intent.MoveLeader _ ->
                             "created";

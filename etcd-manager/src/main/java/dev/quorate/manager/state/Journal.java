@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The write-ahead journal of a cluster's operations. Each entry is durable before the step that it
 /// announces takes effect.
@@ -135,6 +136,34 @@ public record Journal(JournalStorage storage) {
         return storage.stamp();
     }
 
+    /// Returns whether any step has been attempted.
+    public boolean hasSteps() throws IOException {
+        return steps().findAny().isPresent();
+    }
+
+    /// Returns a member's ID and every name that the journal has for it.
+    public List<String> names(MemberId id) throws IOException {
+        var names = steps().flatMap(step -> nameOf(step, id).stream());
+        return Stream.concat(Stream.of(id.toString()), names).toList();
+    }
+
+    private static Optional<String> nameOf(PlanStep step, MemberId id) {
+        if (step instanceof PlanStep.RecordMemberId recordId && recordId.id().equals(id)) {
+            return Optional.of(recordId.member());
+        } else if (step instanceof PlanStep.RemoveMember remove && remove.id().equals(id)) {
+            return Optional.of(remove.member());
+        }
+        return step instanceof PlanStep.PromoteLearner promote && promote.id().equals(id)
+                ? Optional.of(promote.member())
+                : Optional.empty();
+    }
+
+    private Stream<PlanStep> steps() throws IOException {
+        return operations().stream()
+                .flatMap(operation -> operation.entries().stream())
+                .flatMap(entry -> entry.step().stream());
+    }
+
     /// Returns the latest planned operation that has not been closed.
     public Optional<Operation> open() throws IOException {
         return operations().reversed().stream()
@@ -170,8 +199,8 @@ public record Journal(JournalStorage storage) {
         return writer;
     }
 
-    /// Begins an operation that does not use the planner. It appears in the history but cannot be
-    /// resumed.
+    /// Begins an operation without a stored intent. It appears in the history, but cannot be
+    /// resumed and supersedes no other operation.
     ///
     /// @param kind one word, such as `renew`
     /// @param command the command line
@@ -283,6 +312,16 @@ public record Journal(JournalStorage storage) {
         public void done(PlanStep step, Map<String, String> evidence, Instant now)
                 throws IOException {
             append(JournalEntry.Type.DONE, Optional.empty(), Optional.of(step), "", evidence, now);
+        }
+
+        public void checked(PlanStep step, String result, Instant now) throws IOException {
+            append(
+                    JournalEntry.Type.DONE,
+                    Optional.empty(),
+                    Optional.of(step),
+                    result,
+                    Map.of(),
+                    now);
         }
 
         public void failed(PlanStep step, String reason, Instant now) throws IOException {

@@ -1,6 +1,6 @@
 package dev.quorate.app.maintenance;
 
-import dev.quorate.Await;
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
@@ -55,16 +55,15 @@ public record DefragService(ChangeService changes, InstantSource clock) {
             throws IOException, InterruptedException {
         var revision = view.revision();
         if (cluster.spec().backup().archive().isEmpty()) {
-            progress.note(
-                    "warning: archiving is disabled, so compacted revisions can be restored only"
+            progress.warning(
+                    "archiving is disabled, so compacted revisions can be restored only"
                             + " from existing snapshots");
             return revision;
         }
         var clusterId = "%016x".formatted(view.membership().orElseThrow().clusterId());
         try (var _ = progress.task("Waiting for the archive to reach revision " + revision)) {
-            Await.until(
-                    ARCHIVE_WAIT,
-                    () ->
+            Deadline.after(ARCHIVE_WAIT)
+                    .await(() ->
                             archived(cluster, clusterId) >= revision
                                     || ArchiverHeartbeat.read(cluster.state())
                                             .filter(archiver -> archiver.running(clock.instant()))
@@ -88,8 +87,8 @@ public record DefragService(ChangeService changes, InstantSource clock) {
             if (limit == 0 && required) {
                 throw ErrorCode.UNSAFE.error(problem, remedy);
             }
-            progress.note("warning: " + problem);
-            progress.note("next:  " + remedy.replace("\n", "\n       "));
+            progress.warning(problem);
+            progress.next(remedy);
         }
         return limit;
     }

@@ -88,7 +88,7 @@ record InPlaceCluster(
                                 ControlPlane.read(cluster, app.stateRoot()),
                                 run,
                                 app.clock(),
-                                progress::note);
+                                progress);
             }
         }
         var backedUp =

@@ -140,8 +140,8 @@ record InPlaceRun(InPlaceCluster cluster) {
                         serving.updateAndGet(
                                 time -> phase == Phase.VERIFY ? time : clock.instant()));
         if (members.size() < last.placements().size()) {
-            progress.note(
-                    "warning: only %d of the %d restored members are reachable and have their data"
+            progress.warning(
+                    "only %d of the %d restored members are reachable and have their data"
                             .formatted(members.size(), last.placements().size()));
         }
         // Without a backup in the new lineage, --latest would mean the data that was just replaced.
@@ -154,8 +154,8 @@ record InPlaceRun(InPlaceCluster cluster) {
                                     cluster.app().stateDirectory(), handle, cluster.app().clock())
                             .scan();
         } catch (OperatorException | IOException failed) {
-            progress.note(
-                    "warning: status shows the old recovery window until the daemon can list the"
+            progress.warning(
+                    "status shows the old recovery window until the daemon can list the"
                             + " backup store");
         }
         replacement.finish();
@@ -232,8 +232,8 @@ record InPlaceRun(InPlaceCluster cluster) {
             throw interrupted;
         } catch (OperatorException | IOException failed) {
             cluster.progress()
-                    .note(
-                            "warning: %s: %s"
+                    .warning(
+                            "%s: %s"
                                     .formatted(
                                             warning,
                                             Text.printable(

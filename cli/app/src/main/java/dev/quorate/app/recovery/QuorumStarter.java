@@ -1,5 +1,6 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.Deadline;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
@@ -64,14 +65,14 @@ public record QuorumStarter(
                 if (failed.failure() == Failure.BUSY || failed.failure() == Failure.INTERRUPTED) {
                     throw failed;
                 }
-                progress.note("warning: " + failed.problem());
+                progress.warning(failed.problem());
             }
         }
         return awaitElection() ? result : Optional.empty();
     }
 
     private boolean awaitElection() throws IOException, InterruptedException {
-        var deadline = System.nanoTime() + ELECTION.toNanos();
+        var deadline = Deadline.after(ELECTION);
         while (true) {
             var view = cluster.observe(AppContext.PROBE_TIMEOUT);
             var alive =
@@ -83,7 +84,7 @@ public record QuorumStarter(
                             .count();
             if (hasQuorum(view)
                     || alive <= cluster.managedSpec().members() / 2
-                    || System.nanoTime() - deadline > 0) {
+                    || deadline.expired()) {
                 return hasQuorum(view);
             }
         }
