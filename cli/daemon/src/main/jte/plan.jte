@@ -1,5 +1,5 @@
 @import dev.quorate.Text
-@param dev.quorate.app.activity.RecoveryPlan plan
+@param dev.quorate.app.activity.RestoreAdvice plan
 @param java.time.Instant now
 <%-- A Kubernetes incident says more than the keys that it deleted, so it comes first. --%>
 !{var kube = plan.commands().stream().filter(each -> each.command().startsWith("quorate kube restore")).toList();}

@@ -2,7 +2,7 @@
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
 @param Chart chart
-@param dev.quorate.app.inventory.RecoveryTimeline timeline
+@param dev.quorate.app.inventory.BackupTimeline timeline
 @param java.util.Optional<java.time.Instant> at
 @param String selection
 @template.layout(frame = frame, content = @`

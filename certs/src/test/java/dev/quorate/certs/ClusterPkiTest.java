@@ -58,20 +58,20 @@ class ClusterPkiTest {
         var pki = create("pki");
         var files = pki.issueMember("m1", Samples.LOOPBACK, LEAF_LIFE, NOW);
         var flags = files.etcdFlags();
-        var home = root.resolve("pki/members/m1");
+        var stateRoot = root.resolve("pki/members/m1");
 
         pki.issueMember("m1", Samples.LOOPBACK, LEAF_LIFE, NOW.plus(Duration.ofDays(60)));
 
         assertThat(pki.member("m1").etcdFlags()).isEqualTo(flags);
         assertThat(flags)
                 .containsExactly(
-                        "--cert-file=" + home.resolve("server/current/cert.pem"),
-                        "--key-file=" + home.resolve("server/current/key.pem"),
-                        "--trusted-ca-file=" + home.resolve("server/current/ca.pem"),
+                        "--cert-file=" + stateRoot.resolve("server/current/cert.pem"),
+                        "--key-file=" + stateRoot.resolve("server/current/key.pem"),
+                        "--trusted-ca-file=" + stateRoot.resolve("server/current/ca.pem"),
                         "--client-cert-auth=true",
-                        "--peer-cert-file=" + home.resolve("peer/current/cert.pem"),
-                        "--peer-key-file=" + home.resolve("peer/current/key.pem"),
-                        "--peer-trusted-ca-file=" + home.resolve("peer/current/ca.pem"),
+                        "--peer-cert-file=" + stateRoot.resolve("peer/current/cert.pem"),
+                        "--peer-key-file=" + stateRoot.resolve("peer/current/key.pem"),
+                        "--peer-trusted-ca-file=" + stateRoot.resolve("peer/current/ca.pem"),
                         "--peer-client-cert-auth=true");
     }
 

@@ -41,10 +41,10 @@ class BackupOptionsTest {
             })
     void rejectsInvalidArgumentsWithReason(int code, String line, String reason) throws Exception {
         var err = new StringWriter();
-        var home = directory.resolve("home");
+        var stateRoot = directory.resolve("home");
         var environment =
                 new Environment(
-                        Map.of("QUORATE_HOME", home.toString()),
+                        Map.of("QUORATE_HOME", stateRoot.toString()),
                         false,
                         new BufferedReader(Reader.nullReader()),
                         InstantSource.system());
@@ -58,6 +58,6 @@ class BackupOptionsTest {
 
         assertThat(exitCode).as(err.toString()).isEqualTo(code);
         assertThat(err.toString()).contains(reason).contains("next:");
-        assertThat(Files.exists(home.resolve("clusters"))).isFalse();
+        assertThat(Files.exists(stateRoot.resolve("clusters"))).isFalse();
     }
 }

@@ -47,7 +47,7 @@ class ClusterNameTest {
         assertThat(result.err()).contains("error: ", "Nothing was attempted.");
         assertThat(result.err().chars().filter(c -> Character.isISOControl(c) && c != '\n'))
                 .isEmpty();
-        assertThat(shell.home()).doesNotExist();
+        assertThat(shell.stateRoot()).doesNotExist();
     }
 
     /// Member names add a numeric suffix to the cluster name.
@@ -71,7 +71,7 @@ class ClusterNameTest {
 
         assertThat(shell.run("cluster", "create", "-rf", "--local", "3").exit()).isEqualTo(2);
         assertThat(shell.run("cluster", "create", "--local", "3", "--", "-rf").exit()).isEqualTo(2);
-        assertThat(shell.home()).doesNotExist();
+        assertThat(shell.stateRoot()).doesNotExist();
     }
 
     @ParameterizedTest
@@ -83,7 +83,7 @@ class ClusterNameTest {
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("1, 3, 5 or 7");
-        assertThat(shell.home().resolve("clusters")).doesNotExist();
+        assertThat(shell.stateRoot().resolve("clusters")).doesNotExist();
     }
 
     @ParameterizedTest
@@ -96,6 +96,6 @@ class ClusterNameTest {
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("--etcd-version: ");
-        assertThat(shell.home().resolve("clusters")).doesNotExist();
+        assertThat(shell.stateRoot().resolve("clusters")).doesNotExist();
     }
 }

@@ -61,9 +61,9 @@ class LauncherTest {
     }
 
     private Path unpackPackage() throws IOException {
-        var home = directory.resolve("package");
-        Files.createFile(Files.createDirectories(home.resolve("lib")).resolve("quorate.jar"));
-        return home.resolve("bin");
+        var stateRoot = directory.resolve("package");
+        Files.createFile(Files.createDirectories(stateRoot.resolve("lib")).resolve("quorate.jar"));
+        return stateRoot.resolve("bin");
     }
 
     @Test

@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 
 /// Runs the real command line in this process, non-interactively, with its own state directory.
-public record Shell(Path home, InstantSource clock) {
-    public Shell(Path home) {
-        this(home, InstantSource.system());
+public record Shell(Path stateRoot, InstantSource clock) {
+    public Shell(Path stateRoot) {
+        this(stateRoot, InstantSource.system());
     }
 
     /// The exit code and output of a command.
@@ -22,7 +22,7 @@ public record Shell(Path home, InstantSource clock) {
 
     public Environment environment() {
         return new Environment(
-                new TestState(home).variables(),
+                new TestState(stateRoot).variables(),
                 false,
                 new BufferedReader(Reader.nullReader()),
                 clock);
@@ -30,7 +30,7 @@ public record Shell(Path home, InstantSource clock) {
 
     /// Registers a single-member cluster without starting it.
     public void register(String name) throws IOException {
-        new TestState(home).register(name, clock);
+        new TestState(stateRoot).register(name, clock);
     }
 
     public Result run(String... arguments) {

@@ -69,7 +69,7 @@ class UsageErrorTest {
                 .startsWith("error: ")
                 .contains("Nothing was attempted.", "next:  quorate")
                 .doesNotContain("Error");
-        assertThat(shell.home()).doesNotExist();
+        assertThat(shell.stateRoot()).doesNotExist();
     }
 
     @Test

@@ -5,7 +5,7 @@ import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.rebuild.RevisionBump;
 
@@ -31,12 +31,11 @@ public record RelatedClusters(List<StoredClusterState> clusters) {
     private record Link(String name, String from) {}
 
     /// @param cluster the cluster name, which need not exist in the state directory
-    public static RelatedClusters of(StateDirectory stateDirectory, String cluster)
-            throws IOException {
+    public static RelatedClusters of(ManagerState managerState, String cluster) throws IOException {
         var known = new ArrayList<StoredClusterState>();
-        for (var name : stateDirectory.clusters()) {
-            stateDirectory.cluster(name).ifPresent(known::add);
-            known.addAll(stateDirectory.retired(name));
+        for (var name : managerState.clusters()) {
+            managerState.cluster(name).ifPresent(known::add);
+            known.addAll(managerState.retired(name));
         }
         var links = new ArrayList<Link>();
         for (var each : known) {

@@ -3,7 +3,7 @@ package dev.quorate.restore;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.manager.json.RecordFile;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.plan.RestoreChain;
 
 import org.slf4j.Logger;
@@ -63,7 +63,7 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     /// Saves the rates if the state directory is writable. A failure, such as a full disk, does not
     /// fail the restore.
     public void write(Path stateRoot) {
-        try (var _ = StateDirectory.open(stateRoot).lock()) {
+        try (var _ = ManagerState.open(stateRoot).lock()) {
             file(stateRoot).write(this);
         } catch (IOException | OperatorException refused) {
             LOG.atDebug().setCause(refused).log("cannot save restore rates");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -20,16 +20,16 @@ import java.util.Optional;
 /// Tests the highest revision that clients may have seen in clusters linked by restores.
 class RelatedClustersTest {
     @TempDir private Path root;
-    private StateDirectory home;
+    private ManagerState stateRoot;
 
     @BeforeEach
     void open() throws IOException {
-        home = StateDirectory.open(root);
+        stateRoot = ManagerState.open(root);
     }
 
     private void restored(String name, String from, long served) throws IOException {
         var origin = from + "/00000000000000c1-aa@40";
-        var cluster = home.newCluster(name);
+        var cluster = stateRoot.newCluster(name);
         cluster.write(
                 new ClusterRecord(
                         ClusterRecord.FORMAT,
@@ -45,7 +45,7 @@ class RelatedClustersTest {
     }
 
     private long highest(String cluster) throws IOException {
-        return RelatedClusters.of(home, cluster).highestRevision();
+        return RelatedClusters.of(stateRoot, cluster).highestRevision();
     }
 
     @Test
@@ -61,7 +61,7 @@ class RelatedClustersTest {
     @Test
     void countsRetiredClusterWhoseNameWasReused() throws Exception {
         restored("second", "prod", 1_000);
-        home.retire("second", "second1000");
+        stateRoot.retire("second", "second1000");
         restored("second", "prod", 500);
 
         assertThat(highest("prod")).isEqualTo(1_000);

@@ -45,12 +45,12 @@ class RestoreCheckpointTest {
 
     @Test
     void isStoredWithTheNewCluster() throws Exception {
-        var home = new StoredClusterState(root);
+        var stateRoot = new StoredClusterState(root);
         var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
 
-        assertThat(RestoreCheckpoint.read(home)).isEmpty();
-        RestoreCheckpoint.of(plan, "dev/x@40").write(home);
-        var read = RestoreCheckpoint.read(home).orElseThrow();
+        assertThat(RestoreCheckpoint.read(stateRoot)).isEmpty();
+        RestoreCheckpoint.of(plan, "dev/x@40").write(stateRoot);
+        var read = RestoreCheckpoint.read(stateRoot).orElseThrow();
 
         assertThat(read.matches(plan)).isTrue();
         assertThat(read.bump()).isEqualTo(new RevisionBump.To(1_000_000_060));
@@ -61,15 +61,16 @@ class RestoreCheckpointTest {
     /// After a merge with later segments, the archive may report different leases.
     @Test
     void storesLeasesForResuming() throws Exception {
-        var home = new StoredClusterState(root);
+        var stateRoot = new StoredClusterState(root);
         var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
         var found = new ArchivedLeases(Map.of(7L, 60L, -8L, 90L), Set.of(-8L));
 
         RestoreCheckpoint.of(plan, "dev/x@40")
                 .withInputs(plan.point().chain().base().id(), found)
-                .write(home);
+                .write(stateRoot);
 
-        assertThat(RestoreCheckpoint.read(home).flatMap(RestoreCheckpoint::leases)).contains(found);
+        assertThat(RestoreCheckpoint.read(stateRoot).flatMap(RestoreCheckpoint::leases))
+                .contains(found);
     }
 
     @Test

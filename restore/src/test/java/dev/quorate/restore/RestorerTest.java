@@ -20,7 +20,7 @@ import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -76,7 +76,7 @@ class RestorerTest {
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("again", 1, EtcdVersion.DEFAULT, root.resolve("data"));
         cluster =
-                new ClusterRegistry(StateDirectory.open(root.resolve("home")), CLOCK, new Random(1))
+                new ClusterRegistry(ManagerState.open(root.resolve("home")), CLOCK, new Random(1))
                         .prepare(spec, "dev/x@40", Optional.empty());
     }
 

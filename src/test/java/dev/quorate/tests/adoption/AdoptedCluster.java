@@ -67,7 +67,7 @@ public final class AdoptedCluster {
 
     /// Changes the spec with `cluster apply`.
     void edit(String from, String to) throws IOException {
-        var spec = Files.readString(quorate.home().resolve("clusters/prod/cluster.yaml"));
+        var spec = Files.readString(quorate.stateRoot().resolve("clusters/prod/cluster.yaml"));
         assertThat(spec).contains(from);
         var copy = Files.writeString(directory.resolve("copy.yaml"), spec.replace(from, to));
         quorate.succeed(

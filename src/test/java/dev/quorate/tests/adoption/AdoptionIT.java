@@ -101,7 +101,7 @@ class AdoptionIT {
             etcd.etcdctl("put", "key", "value");
             var cli =
                     new InProcessCli(
-                            quorate.home(),
+                            quorate.stateRoot(),
                             InstantSource.system(),
                             Map.of(
                                     "ETCDCTL_ENDPOINTS",
@@ -112,8 +112,8 @@ class AdoptionIT {
             var run = cli.succeed(adopt(List.of(), store, "-v"));
 
             assertThat(run.toString()).doesNotContain(ExternalEtcd.PASSWORD);
-            var saved = quorate.home().resolve("clusters/prod/password");
-            assertThat(filesContaining(ExternalEtcd.PASSWORD, quorate.home(), store))
+            var saved = quorate.stateRoot().resolve("clusters/prod/password");
+            assertThat(filesContaining(ExternalEtcd.PASSWORD, quorate.stateRoot(), store))
                     .containsExactly(saved);
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(saved)))
                     .isEqualTo("rw-------");
@@ -181,7 +181,7 @@ class AdoptionIT {
         try (var etcd = etcd(Transport.PLAIN).enableAuth()) {
             var wrong =
                     new InProcessCli(
-                            quorate.home(),
+                            quorate.stateRoot(),
                             InstantSource.system(),
                             Map.of("ETCDCTL_USER", "root", "ETCDCTL_PASSWORD", "not-the-password"));
             var endpoint = List.of("--endpoints=" + etcd.urls().getFirst());
@@ -206,15 +206,15 @@ class AdoptionIT {
                     .expectRefusal(7, "--yes");
             quorate.succeed(adopt(etcd.adoptFlags(), store, "--dry-run"));
 
-            assertThat(quorate.home().resolve("clusters")).doesNotExist();
-            assertThat(filesContaining("not-the-password", quorate.home())).isEmpty();
+            assertThat(quorate.stateRoot().resolve("clusters")).doesNotExist();
+            assertThat(filesContaining("not-the-password", quorate.stateRoot())).isEmpty();
             assertThat(store).isEmptyDirectory();
 
             new InProcessCli(directory.resolve("elsewhere"))
                     .succeed(adopt(etcd.adoptFlags(), store));
             quorate.run(adopt(etcd.adoptFlags(), store))
                     .expectRefusal(6, "already has backups", "Nothing was registered.");
-            assertThat(quorate.home().resolve("clusters")).doesNotExist();
+            assertThat(quorate.stateRoot().resolve("clusters")).doesNotExist();
         }
     }
 
@@ -453,7 +453,7 @@ class AdoptionIT {
             var cache = directory.resolve("cache");
             var bare =
                     new InProcessCli(
-                            quorate.home(),
+                            quorate.stateRoot(),
                             InstantSource.system(),
                             Map.of(
                                     "QUORATE_CACHE",

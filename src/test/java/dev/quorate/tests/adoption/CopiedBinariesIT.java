@@ -75,7 +75,9 @@ class CopiedBinariesIT {
                     for (var process : ProcessHandle.current().descendants().toList()) {
                         var info = process.info();
                         if (info.command().orElse("").endsWith("/etcd")
-                                && info.commandLine().orElse("").contains(machine.home() + "/")) {
+                                && info.commandLine()
+                                        .orElse("")
+                                        .contains(machine.stateRoot() + "/")) {
                             try {
                                 users.add(
                                         Files.getAttribute(

@@ -207,7 +207,7 @@ class ExternalStatusIT {
                                 run -> run.exitCode() != 10);
 
                 refused.expectRefusal(2, "shows other keys than its snapshot", "--endpoints");
-                assertThat(quorate.home().resolve("clusters/prod")).doesNotExist();
+                assertThat(quorate.stateRoot().resolve("clusters/prod")).doesNotExist();
                 assertThat(directory.resolve("store")).isEmptyDirectory();
             } finally {
                 proxy.destroyForcibly().waitFor();

@@ -35,7 +35,7 @@ class SshAdoptionIT {
             var second = kubernetes.hosts().host(2);
             var key = kubernetes.hosts().identityFile();
             var adopt = "cluster adopt prod --ssh-key %s --yes --ssh ops@".formatted(key);
-            var state = quorate.home().resolve("clusters/prod");
+            var state = quorate.stateRoot().resolve("clusters/prod");
             var client = state.resolve("etcd-client.pem");
 
             var unknown = run(adopt + first.address()).expectRefusal(15, "is not trusted");
@@ -133,12 +133,12 @@ class SshAdoptionIT {
             run(adopt + second.address()).expectRefusal(2, "is not one of its known members");
 
             // A node that advertises the address of a recorded host must not replace that host.
-            var spec = Files.readString(quorate.home().resolve("clusters/pg/cluster.yaml"));
+            var spec = Files.readString(quorate.stateRoot().resolve("clusters/pg/cluster.yaml"));
             advertise(second, first.address() + ":12379");
             run(adopt + second.address()).expectRefusal(2, "which is the address of host");
             advertise(second, "224.0.0.1:12379");
             run(adopt + second.address()).expectRefusal(2, "is a multicast or broadcast address");
-            assertThat(quorate.home().resolve("clusters/pg/cluster.yaml")).hasContent(spec);
+            assertThat(quorate.stateRoot().resolve("clusters/pg/cluster.yaml")).hasContent(spec);
 
             // An adoption at another endpoint than the advertised one can be repeated.
             advertise(second, second.address() + ":12381");

@@ -72,7 +72,7 @@ class TakeoverIT {
         assertThat(refused.err()).doesNotContain(oldKey, "--yes");
         next.run(adopt("--trust", "SHA256:wrong")).expectRefusal(12, "signed by SHA256:wrong");
         assertThat(files()).isEqualTo(untouched);
-        assertThat(next.home().resolve("clusters/prod")).doesNotExist();
+        assertThat(next.stateRoot().resolve("clusters/prod")).doesNotExist();
 
         var run = next.succeed(adopt("--trust", oldKey));
 
@@ -283,7 +283,7 @@ class TakeoverIT {
     @Test
     void doesNotOverwriteTheEscrowOfAManagedCluster() throws Exception {
         old.create("prod", 1, "3.6.16");
-        var spec = Files.readString(old.home().resolve("clusters/prod/cluster.yaml"));
+        var spec = Files.readString(old.stateRoot().resolve("clusters/prod/cluster.yaml"));
         var copy =
                 Files.writeString(
                         directory.resolve("copy.yaml"),
@@ -292,7 +292,7 @@ class TakeoverIT {
                                 "  backup:\n    escrow: {recipients: [%s]}\n"
                                         .formatted(RECIPIENT)));
         old.succeed("cluster", "apply", "-c", "prod", "-f", copy.toString(), "--yes");
-        store = old.home().resolve("store");
+        store = old.stateRoot().resolve("store");
         old.succeed("backup", "now", "-c", "prod");
 
         next.run(adopt("--trust", signer(old))).expectRefusal(6, "overwrite the escrow");
@@ -317,7 +317,7 @@ class TakeoverIT {
     }
 
     private static String signer(Quorate manager) throws IOException {
-        return ClusterPki.open(manager.home().resolve("clusters/prod/pki"))
+        return ClusterPki.open(manager.stateRoot().resolve("clusters/prod/pki"))
                 .signer()
                 .verifyingKey()
                 .fingerprint();

@@ -42,9 +42,9 @@ final class MonitoringStack implements AutoCloseable {
     /// Forwards the daemon's own alerts to `/direct`, and those of Prometheus to `/rules`. If it is
     /// running, it is replaced and forgets all alerts.
     void startAlertmanager(Receiver receiver) throws IOException {
-        var home = Files.createTempDirectory(directory, "alertmanager");
+        var stateRoot = Files.createTempDirectory(directory, "alertmanager");
         Files.writeString(
-                home.resolve("config.yml"),
+                stateRoot.resolve("config.yml"),
                 """
                 route:
                   receiver: rules
@@ -59,8 +59,8 @@ final class MonitoringStack implements AutoCloseable {
                         .formatted(receiver.url("/rules"), receiver.url("/direct")));
         start(
                 "prometheus-alertmanager",
-                "--config.file=" + home.resolve("config.yml"),
-                "--storage.path=" + home,
+                "--config.file=" + stateRoot.resolve("config.yml"),
+                "--storage.path=" + stateRoot,
                 "--cluster.listen-address=",
                 "--web.listen-address=" + alertmanager);
     }

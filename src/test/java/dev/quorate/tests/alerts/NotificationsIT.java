@@ -150,7 +150,7 @@ class NotificationsIT {
         awaitHeartbeat();
         quorate.succeed("backup", "now", "-c", "prod");
 
-        var store = quorate.home().resolve("store");
+        var store = quorate.stateRoot().resolve("store");
         Files.move(store, store.resolveSibling("moved"));
         Files.createFile(store);
         receiver.await("/hook", "QuorateStoreUnreachable", "firing");
@@ -171,7 +171,7 @@ class NotificationsIT {
                 quorate.create("prod", 1, "3.6.16").directory().resolve("records/archiver.json");
         quorate.create("other", 1, "3.6.16");
         quorate.succeed("backup", "now", "-c", "other");
-        var store = quorate.home().resolve("store");
+        var store = quorate.stateRoot().resolve("store");
         Files.move(store.resolve("other"), store.resolve("prod"));
         Callable<Boolean> failing =
                 () -> !new JsonMapper().readTree(record).path("problem").asString().isEmpty();
@@ -321,6 +321,6 @@ class NotificationsIT {
     }
 
     private void configure(String yaml, Object... values) throws IOException {
-        Files.writeString(quorate.home().resolve("daemon.yaml"), yaml.formatted(values));
+        Files.writeString(quorate.stateRoot().resolve("daemon.yaml"), yaml.formatted(values));
     }
 }

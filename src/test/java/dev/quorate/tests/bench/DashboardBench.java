@@ -4,10 +4,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.app.activity.MinuteFile;
 import dev.quorate.app.activity.MinuteFile.Minute;
-import dev.quorate.app.inventory.RecoveryTimeline.Coverage;
-import dev.quorate.app.inventory.RecoveryTimeline.Snapshot;
+import dev.quorate.app.inventory.BackupTimeline.Coverage;
+import dev.quorate.app.inventory.BackupTimeline.Snapshot;
 import dev.quorate.app.inventory.StoreListing;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.InProcessCli;
 
 import java.io.IOException;
@@ -39,18 +39,21 @@ final class DashboardBench {
     private DashboardBench() {}
 
     public static void main(String[] arguments) throws Exception {
-        var home = Files.createTempDirectory(Path.of(arguments[1]), "dashboard-");
+        var stateRoot = Files.createTempDirectory(Path.of(arguments[1]), "dashboard-");
         int clusters = Integer.parseInt(arguments[2]);
-        var fleet = FleetBench.fleet(home, clusters, clusters / 10);
+        var fleet = FleetBench.fleet(stateRoot, clusters, clusters / 10);
         var met = true;
         try (var client = HttpClient.newHttpClient()) {
             if (fleet.inputReader().readLine() == null) {
-                throw new IllegalStateException("the fake clusters did not start, see " + home);
+                throw new IllegalStateException(
+                        "the fake clusters did not start, see " + stateRoot);
             }
             var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-            var state = StateDirectory.open(home);
+            var state = ManagerState.open(stateRoot);
             writeHistory(state, now);
-            var daemon = new FleetBench(Path.of(arguments[0]), home, Duration.ZERO).daemon(home);
+            var daemon =
+                    new FleetBench(Path.of(arguments[0]), stateRoot, Duration.ZERO)
+                            .daemon(stateRoot);
             try {
                 FleetBench.awaitReady(daemon);
                 await().atMost(Duration.ofMinutes(5))
@@ -64,7 +67,7 @@ final class DashboardBench {
                                                                         "activity/results.json"))));
                 // Right after its start, the daemon is busy with TLS handshakes and compilation.
                 FleetBench.sleep(WARM_UP);
-                var token = new InProcessCli(home).succeed("ui", "--token").out().strip();
+                var token = new InProcessCli(stateRoot).succeed("ui", "--token").out().strip();
                 var range = "?from=%s&to=%s".formatted(now.minus(HISTORY), now);
                 System.out.printf(
                         "%d clusters, goal %d ms%n%-32s %9s %9s %9s %9s%n",
@@ -86,7 +89,7 @@ final class DashboardBench {
     }
 
     /// Gives every cluster hourly snapshots, and the measured cluster writes in every minute.
-    private static void writeHistory(StateDirectory state, Instant now) throws IOException {
+    private static void writeHistory(ManagerState state, Instant now) throws IOException {
         var start = now.minus(HISTORY);
         var snapshots =
                 LongStream.range(0, HISTORY.toHours())

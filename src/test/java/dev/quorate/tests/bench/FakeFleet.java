@@ -14,7 +14,7 @@ import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -42,19 +42,19 @@ final class FakeFleet {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final int START_TICKS = 19;
 
-    private final StateDirectory home;
+    private final ManagerState stateRoot;
     private final List<AutoCloseable> servers = new ArrayList<>();
     private int nextPort;
 
-    private FakeFleet(StateDirectory home, int firstPort) {
-        this.home = home;
+    private FakeFleet(ManagerState stateRoot, int firstPort) {
+        this.stateRoot = stateRoot;
         this.nextPort = firstPort;
     }
 
     public static void main(String[] arguments) throws Exception {
         var fleet =
                 new FakeFleet(
-                        StateDirectory.open(Path.of(arguments[0])), Integer.parseInt(arguments[2]));
+                        ManagerState.open(Path.of(arguments[0])), Integer.parseInt(arguments[2]));
         for (int i = 0; i < Integer.parseInt(arguments[1]); i++) {
             fleet.createCluster("fleet-%03d".formatted(i), i < Integer.parseInt(arguments[3]));
         }
@@ -79,8 +79,8 @@ final class FakeFleet {
                                         name,
                                         MEMBERS,
                                         EtcdVersion.DEFAULT,
-                                        home.root().resolve("data").resolve(name)));
-        var clusters = new ClusterRegistry(home, InstantSource.system(), new SecureRandom());
+                                        stateRoot.root().resolve("data").resolve(name)));
+        var clusters = new ClusterRegistry(stateRoot, InstantSource.system(), new SecureRandom());
         try (var cluster = clusters.prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));
             for (int i = 0; i < MEMBERS; i++) {
@@ -136,7 +136,7 @@ final class FakeFleet {
     private IdentityRecord identity(Cluster cluster, ManagedSpec spec, int index)
             throws IOException {
         return new IdentityRecord(
-                home.managerUid(),
+                stateRoot.managerUid(),
                 spec.name(),
                 cluster.record().uid(),
                 cluster.record().incarnation(),

@@ -65,14 +65,15 @@ final class FleetBench {
     }
 
     private void measure(int clusters) throws Exception {
-        var home = Files.createTempDirectory(directory, "fleet-");
+        var stateRoot = Files.createTempDirectory(directory, "fleet-");
         var frozen = clusters / FROZEN_SHARE;
-        var fleet = fleet(home, clusters, frozen);
+        var fleet = fleet(stateRoot, clusters, frozen);
         try {
             if (fleet.inputReader().readLine() == null) {
-                throw new IllegalStateException("the fake clusters did not start, see " + home);
+                throw new IllegalStateException(
+                        "the fake clusters did not start, see " + stateRoot);
             }
-            var daemon = daemon(home);
+            var daemon = daemon(stateRoot);
             try {
                 awaitReady(daemon);
                 sleep(time);
@@ -134,7 +135,7 @@ final class FleetBench {
         return sorted.get((int) Math.min(sorted.size() - 1, sorted.size() * share));
     }
 
-    static Process fleet(Path home, int clusters, int frozen) throws IOException {
+    static Process fleet(Path stateRoot, int clusters, int frozen) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx1g",
@@ -144,15 +145,15 @@ final class FleetBench {
                         "-cp",
                         System.getProperty("java.class.path"),
                         FakeFleet.class.getName(),
-                        home.toString(),
+                        stateRoot.toString(),
                         Integer.toString(clusters),
                         Integer.toString(FIRST_PORT),
                         Integer.toString(frozen))
-                .redirectError(home.resolve("fleet.log").toFile())
+                .redirectError(stateRoot.resolve("fleet.log").toFile())
                 .start();
     }
 
-    Process daemon(Path home) throws IOException {
+    Process daemon(Path stateRoot) throws IOException {
         var builder =
                 new ProcessBuilder(
                                 launcher.toString(),
@@ -161,8 +162,8 @@ final class FleetBench {
                                 "--listen",
                                 "127.0.0.1:" + METRICS_PORT)
                         .redirectErrorStream(true)
-                        .redirectOutput(home.resolve("daemon.log").toFile());
-        builder.environment().put("QUORATE_HOME", home.toString());
+                        .redirectOutput(stateRoot.resolve("daemon.log").toFile());
+        builder.environment().put("QUORATE_HOME", stateRoot.toString());
         return builder.start();
     }
 

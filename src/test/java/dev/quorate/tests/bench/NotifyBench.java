@@ -34,7 +34,7 @@ final class NotifyBench {
         try (var receiver = new Receiver()) {
             var fixture = DaemonTestCluster.create(quorate, "prod");
             Files.writeString(
-                    quorate.home().resolve("daemon.yaml"),
+                    quorate.stateRoot().resolve("daemon.yaml"),
                     "notifications: [{webhook: {url: '%s'}}]".formatted(receiver.url("/hook")));
             if (signal.equals("KILL")) {
                 // Otherwise the daemon would restart the members before the condition begins.

@@ -58,7 +58,7 @@ final class UpgradeBench {
                             cluster,
                             cluster.tls(),
                             "certs rotate-ca start -c upgrade --yes"));
-            var out = quorate.home().resolve("client");
+            var out = quorate.stateRoot().resolve("client");
             quorate.succeed("certs", "issue", "client", "-c", "upgrade", "--out", out.toString());
             var client =
                     ClientCredentials.mutualTls(

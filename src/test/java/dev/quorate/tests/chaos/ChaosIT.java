@@ -217,7 +217,7 @@ class ChaosIT {
 
         /// Checks that a backup fails while the store is unavailable and succeeds afterwards.
         private void interruptStore() throws Exception {
-            var store = fixture.quorate().home().resolve("store");
+            var store = fixture.quorate().stateRoot().resolve("store");
             var away = store.resolveSibling("store-away");
             var name = fixture.cluster().name();
             fixture.awaitHealthyWithManualRestarts();

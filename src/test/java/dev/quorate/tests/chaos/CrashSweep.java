@@ -7,7 +7,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.install.EtcdReleases;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.chaos.CrashingClock.SimulatedCrash;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -65,7 +65,7 @@ final class CrashSweep {
 
     CrashSweep(Quorate quorate) {
         this.quorate = quorate;
-        this.cli = new InProcessCli(quorate.home());
+        this.cli = new InProcessCli(quorate.stateRoot());
     }
 
     /// Creates and backs up the cluster that the operations share.
@@ -246,12 +246,13 @@ final class CrashSweep {
 
     /// Runs the daemon's reconciler until the victim is replaced and the cluster is healthy.
     private void reconcile(InstantSource clock, JsonNode victim) throws Exception {
-        var home = StateDirectory.open(quorate.home());
+        var stateRoot = ManagerState.open(quorate.stateRoot());
         var releases = new EtcdReleases(Machine.current(), Clock.systemUTC());
         var until = System.nanoTime() + DEADLINE.toNanos();
         try (var watcher =
                 ClusterReconciler.create(
-                        Cluster.open(home, home.cluster(healed).orElseThrow(), clock).context(),
+                        Cluster.open(stateRoot, stateRoot.cluster(healed).orElseThrow(), clock)
+                                .context(),
                         alone(),
                         version -> releases.obtain(version, _ -> {}))) {
             while (!healed(victim)) {
@@ -289,7 +290,7 @@ final class CrashSweep {
     /// Returns whether no operation is in progress.
     private boolean closed(String name) {
         try {
-            return StateDirectory.open(quorate.home())
+            return ManagerState.open(quorate.stateRoot())
                     .cluster(name)
                     .orElseThrow()
                     .journal()
@@ -314,7 +315,7 @@ final class CrashSweep {
     private boolean crashes(BooleanSupplier moment, String... command) {
         var mortal = new CrashingClock(InstantSource.system(), moment);
         // The command line reports an Error like any other failure.
-        var last = retry(new InProcessCli(quorate.home(), mortal), command);
+        var last = retry(new InProcessCli(quorate.stateRoot(), mortal), command);
         if (mortal.hasCrashed()) {
             assertThat(last.expect(1).err()).contains(SimulatedCrash.class.getSimpleName());
         } else {

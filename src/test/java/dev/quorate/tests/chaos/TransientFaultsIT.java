@@ -185,7 +185,7 @@ class TransientFaultsIT {
         var fixture = DaemonTestCluster.create(quorate, "clocks");
         var file = fixture.cluster().directory().resolve("cluster.yaml");
         Files.writeString(file, Files.readString(file).replace("dataLost: 1s", "dataLost: 1h"));
-        var clock = AdjustableClock.in(quorate.home());
+        var clock = AdjustableClock.in(quorate.stateRoot());
         fixture.awaitActiveDaemon(quorate.start(clock, "daemon", "run", "--listen", "off").pid());
         var ids = ManagedCluster.each(fixture.status(), "id");
         var hosts = ManagedCluster.each(fixture.status(), "host");
@@ -195,7 +195,7 @@ class TransientFaultsIT {
                 var lost = hosts.get(victims++ % hosts.size());
                 var process = fixture.cluster().process(lost);
                 var data = fixture.cluster().dataDirectory(lost).resolve("member");
-                var away = quorate.home().resolve("away");
+                var away = quorate.stateRoot().resolve("away");
                 // Move the data first, so that the daemon cannot restart the member in between.
                 Files.move(data, away);
                 process.kill();

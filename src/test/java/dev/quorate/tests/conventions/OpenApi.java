@@ -12,11 +12,11 @@ import dev.quorate.app.ResultJson;
 import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.KeyUsage;
-import dev.quorate.app.activity.RecoveryPlan;
+import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.WindowInfo;
 import dev.quorate.app.cluster.HistoryItem;
-import dev.quorate.app.inventory.RecoveryTimeline;
+import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.ClusterSummary;
@@ -96,7 +96,7 @@ final class OpenApi {
                             CLUSTER + "/timeline",
                             "timeline",
                             "Snapshots, archive coverage, gaps, lineages and drills",
-                            RecoveryTimeline.class),
+                            BackupTimeline.class),
                     new Path(
                             CLUSTER + "/keys",
                             "keys",
@@ -106,14 +106,14 @@ final class OpenApi {
                             CLUSTER + "/restore-plan",
                             "restorePlan",
                             "The restore plan for a point in time; reads the backup store",
-                            RecoveryPlan.class,
+                            RestoreAdvice.class,
                             new Parameter("at", "The point in time", true)),
                     new Path(
                             CLUSTER + "/deletion-plan",
                             "deletionPlan",
                             "The plan that undoes the highest spike of deletes in a range; reads"
                                     + " the backup store",
-                            RecoveryPlan.class,
+                            RestoreAdvice.class,
                             FROM,
                             TO));
 

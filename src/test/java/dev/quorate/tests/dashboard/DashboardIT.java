@@ -72,16 +72,16 @@ class DashboardIT {
         try (var chromium = Chromium.start()) {
             var page = chromium.browser().newPage();
             page.setDefaultTimeout(DEADLINE.toMillis());
-            var home = "http://127.0.0.1:" + api.port() + "/";
-            assertThat(page.navigate(home).status()).isEqualTo(401);
+            var stateRoot = "http://127.0.0.1:" + api.port() + "/";
+            assertThat(page.navigate(stateRoot).status()).isEqualTo(401);
             page.close();
 
             page = chromium.browser().newPage();
             page.setDefaultTimeout(DEADLINE.toMillis());
-            var problems = recordProblems(page, home);
+            var problems = recordProblems(page, stateRoot);
             var link = QUORATE.succeed("ui").out().strip();
             page.navigate(link);
-            assertThat(page.url()).isEqualTo(home);
+            assertThat(page.url()).isEqualTo(stateRoot);
             assertThat(page.evaluate("document.cookie")).isEqualTo("");
             assertThat(chromium.browser().newPage().navigate(link).status())
                     .as("the link in another browser")
@@ -106,7 +106,7 @@ class DashboardIT {
     }
 
     /// Records script errors, violations of the content security policy and external requests.
-    private static List<String> recordProblems(Page page, String home) {
+    private static List<String> recordProblems(Page page, String stateRoot) {
         var problems = new ArrayList<String>();
         page.onPageError(problems::add);
         page.onConsoleMessage(message -> {
@@ -115,7 +115,7 @@ class DashboardIT {
             }
         });
         page.onRequest(request -> {
-            if (!request.url().startsWith(home)) {
+            if (!request.url().startsWith(stateRoot)) {
                 problems.add("request for " + request.url());
             }
         });

@@ -59,7 +59,7 @@ final class Manager {
             return logged(shell(command));
         }
         return logged(
-                new InProcessCli(quorate.home())
+                new InProcessCli(quorate.stateRoot())
                         .confirming("prod", command.toArray(String[]::new)));
     }
 
@@ -115,7 +115,7 @@ final class Manager {
 
     private List<String> journal() throws IOException {
         var lines = new ArrayList<String>();
-        var directory = quorate.home().resolve("clusters/prod/journal");
+        var directory = quorate.stateRoot().resolve("clusters/prod/journal");
         if (Files.isDirectory(directory)) {
             try (var files = Files.newDirectoryStream(directory, "*.jsonl")) {
                 for (var file : files) {
@@ -136,7 +136,7 @@ final class Manager {
     /// Copies the state, as a backup of the machine does, without regard to running commands.
     void copyState(Path copy) throws IOException {
         Directories.delete(copy);
-        copy(quorate.home(), copy);
+        copy(quorate.stateRoot(), copy);
     }
 
     /// Kills the daemon and deletes the state. The new machine uses the same path.
@@ -146,12 +146,12 @@ final class Manager {
             log("the daemon's log:\n" + (daemon.output() + daemon.errors()).indent(7));
             daemon = null;
         }
-        Directories.delete(quorate.home());
+        Directories.delete(quorate.stateRoot());
     }
 
     void rollBackState(Path copy) throws IOException {
         loseState();
-        copy(copy, quorate.home());
+        copy(copy, quorate.stateRoot());
     }
 
     /// Ignores the exit code, because the daemon's temporary files may vanish during the copy.

@@ -11,7 +11,7 @@ import dev.quorate.app.activity.ActivitySeries.Writes;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.KeyUsage;
-import dev.quorate.app.activity.RecoveryPlan;
+import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -87,7 +87,7 @@ class ActivityIT {
         awaitArchived(cluster, keys.put("/customers/eu/25", "changed".getBytes(UTF_8)));
     }
 
-    private void run(RecoveryPlan.Command command) {
+    private void run(RestoreAdvice.Command command) {
         var words = (command.command() + " --yes").split(" ");
         quorate.succeed(Arrays.copyOfRange(words, 1, words.length));
     }
@@ -211,7 +211,11 @@ class ActivityIT {
             throws Exception {
         var age = EncryptionFixture.in(directory);
         quorate.succeed(
-                "cluster", "create", NAME, "-f", age.writeSpec(quorate.home(), 1, "").toString());
+                "cluster",
+                "create",
+                NAME,
+                "-f",
+                age.writeSpec(quorate.stateRoot(), 1, "").toString());
         quorate.start("daemon", "run", "--listen", "off");
         var locked = new Services(app()).activity(AgeIdentities.NONE);
         var unlocked = new Services(app()).activity(AgeIdentities.read(age.identity()));
@@ -255,7 +259,7 @@ class ActivityIT {
         var escrow =
                 age.shell(
                         "age -d -i '%s' \"$(find '%s' -name escrow.age)\" | tar -xO"
-                                .formatted(age.recovery(), quorate.home()));
+                                .formatted(age.recovery(), quorate.stateRoot()));
         assertThat(escrow).contains("EtcdCluster").doesNotContain("customers");
     }
 }

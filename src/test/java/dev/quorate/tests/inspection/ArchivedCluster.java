@@ -14,7 +14,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
@@ -55,17 +55,17 @@ final class ArchivedCluster implements AutoCloseable {
         this.thread = Thread.ofVirtual().start(this::run);
     }
 
-    static ArchivedCluster start(Path home) throws Exception {
-        return start(home, "--local", "1", "--etcd-version", VERSION);
+    static ArchivedCluster start(Path stateRoot) throws Exception {
+        return start(stateRoot, "--local", "1", "--etcd-version", VERSION);
     }
 
     /// @param create options for `cluster create`
-    static ArchivedCluster start(Path home, String... create) throws Exception {
-        var quorate = new InProcessCli(home);
+    static ArchivedCluster start(Path stateRoot, String... create) throws Exception {
+        var quorate = new InProcessCli(stateRoot);
         var command = new ArrayList<>(List.of("cluster", "create", NAME));
         command.addAll(List.of(create));
         quorate.succeed(command.toArray(String[]::new));
-        var manager = StateDirectory.open(home);
+        var manager = ManagerState.open(stateRoot);
         var cluster =
                 Cluster.open(manager, manager.cluster(NAME).orElseThrow(), InstantSource.system());
         var keys =

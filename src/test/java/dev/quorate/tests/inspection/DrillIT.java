@@ -94,7 +94,7 @@ class DrillIT {
     }
 
     private static Path drills() {
-        return QUORATE.home().resolve("drills");
+        return QUORATE.stateRoot().resolve("drills");
     }
 
     private static JsonNode lastDrill() throws Exception {

@@ -31,8 +31,10 @@ class EncryptedKeyRestoreAndDrillIT {
     @BeforeAll
     static void createAndDeleteConfigKeys() throws Exception {
         encryption = EncryptionFixture.in(root);
-        var home = root.resolve("home");
-        fixture = ArchivedCluster.start(home, "-f", encryption.writeSpec(home, 1, "").toString());
+        var stateRoot = root.resolve("home");
+        fixture =
+                ArchivedCluster.start(
+                        stateRoot, "-f", encryption.writeSpec(stateRoot, 1, "").toString());
         for (int i = 0; i < KEYS; i++) {
             before = fixture.keys.put("config/" + i, value(i));
         }
@@ -104,10 +106,10 @@ class EncryptedKeyRestoreAndDrillIT {
 
         assertThat(drill.path("passed").asBoolean()).isTrue();
         assertThat(drill.path("keys").asLong()).isEqualTo(KEYS);
-        var drills = fixture.quorate.home().resolve("drills");
+        var drills = fixture.quorate.stateRoot().resolve("drills");
         assertThat(MemberProcess.under(drills)).isEmpty();
         assertThat(drills.resolve(ArchivedCluster.NAME)).doesNotExist();
-        var store = fixture.quorate.home().resolve("store");
+        var store = fixture.quorate.stateRoot().resolve("store");
         expectNothingReadable(store);
         fixture.stopArchiver();
         assertThat(FormatsPage.expectAllOf(store.resolve(ArchivedCluster.NAME)))

@@ -59,7 +59,7 @@ public record EncryptionFixture(
     ///
     /// @param home the state directory, which also holds the member data
     /// @param backup additional lines for the `backup` section, indented by four spaces
-    public Path writeSpec(Path home, int members, String backup) throws Exception {
+    public Path writeSpec(Path stateRoot, int members, String backup) throws Exception {
         var hosts = new ArrayList<String>();
         for (int i = 1; i <= members; i++) {
             hosts.add(
@@ -68,7 +68,8 @@ public record EncryptionFixture(
                                     i,
                                     Ports.free(),
                                     Ports.free(),
-                                    home.resolve("data")
+                                    stateRoot
+                                            .resolve("data")
                                             .resolve(ArchivedCluster.NAME)
                                             .resolve("local-" + i)));
         }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -44,7 +44,7 @@ class EscrowIT {
     @BeforeEach
     void createKeys() throws Exception {
         keys = EncryptionFixture.in(root);
-        old = new InProcessCli(quorate.home());
+        old = new InProcessCli(quorate.stateRoot());
         next = new InProcessCli(root.resolve("next"));
         store = Files.createDirectory(root.resolve("store"));
     }
@@ -64,7 +64,7 @@ class EscrowIT {
         run(old, "backup now -c dev").expect(0);
         run(old, "certs issue app -c dev --out " + root.resolve("app")).expect(0);
         var trust = fingerprint("dev");
-        var pki = old.home().resolve("clusters/dev/pki");
+        var pki = old.stateRoot().resolve("clusters/dev/pki");
         MemberProcess.killAll(root);
         DurableFiles.deleteTree(root.resolve("data"));
         run(next, "cluster status").expectRefusal(5, "quorate dr recover-manager --store URL");
@@ -75,7 +75,7 @@ class EscrowIT {
         assertThat(recovered.err())
                 .contains("quorate dr recover-quorum -c dev")
                 .doesNotContain("warning");
-        keys.shell("diff -r '%s' '%s/clusters/dev/pki'".formatted(pki, next.home()));
+        keys.shell("diff -r '%s' '%s/clusters/dev/pki'".formatted(pki, next.stateRoot()));
         run(next, "dr recover-quorum -c dev --confirm dev --identity " + keys.identity()).expect(0);
         assertThat(run(next, "backup now -c dev").expect(0).err()).doesNotContain("warning");
         assertThat(client.etcdctl(endpoint, "get", "key")).contains("value");
@@ -103,12 +103,13 @@ class EscrowIT {
         recover(trust).expectRefusal(13, "cannot use dev/escrow.age");
         Files.write(object, whole);
         assertThat(recover(trust + " --dry-run").expect(0).out()).contains("Would recover");
-        assertThat(next.home()).doesNotExist();
+        assertThat(next.stateRoot()).doesNotExist();
 
         // A directory in the way interrupts the recovery after the keys are written.
-        var obstacle = Files.createDirectories(next.home().resolve("clusters/dev/manager.json/in"));
+        var obstacle =
+                Files.createDirectories(next.stateRoot().resolve("clusters/dev/manager.json/in"));
         recover(trust).expect(15);
-        assertThat(next.home().resolve("clusters/dev/pki/signer/key.pem")).exists();
+        assertThat(next.stateRoot().resolve("clusters/dev/pki/signer/key.pem")).exists();
         DurableFiles.deleteTree(obstacle.resolveSibling(""));
         assertThat(recover(trust).expect(0).out()).contains("HEALTHY");
         assertThat(object).hasBinaryContent(whole);
@@ -137,9 +138,9 @@ class EscrowIT {
         recover(trust).expect(0);
         keys.shell(
                 "diff -r '%s/clusters/dev/pki' '%s/clusters/dev/pki'"
-                        .formatted(old.home(), next.home()));
+                        .formatted(old.stateRoot(), next.stateRoot()));
 
-        DurableFiles.deleteTree(next.home());
+        DurableFiles.deleteTree(next.stateRoot());
         Files.delete(store.resolve("dev/escrow.age"));
         Files.write(store.resolve("dev/escrow.age"), beforeRotation);
         assertThat(recover(trust).expect(0).err()).contains("other CAs than the escrow has");
@@ -169,7 +170,7 @@ class EscrowIT {
         var log = "backup log -c dev --key %s --identity %s".formatted(key, keys.identity());
         assertThat(
                         daemon.awaitCondition(
-                                () -> !StateDirectory.open(old.home()).daemons().isEmpty()))
+                                () -> !ManagerState.open(old.stateRoot()).daemons().isEmpty()))
                 .isTrue();
         await().atMost(DEADLINE)
                 .pollInterval(Duration.ofSeconds(1))
@@ -253,14 +254,14 @@ class EscrowIT {
                     .contains("Recovered cluster \"a\"", "Recovered cluster \"b\"");
             assertThat(recovered.err())
                     .contains("Skipped cluster \"untrusted\"", "quorate cluster adopt plain");
-            assertThat(next.home().resolve("clusters/untrusted")).doesNotExist();
+            assertThat(next.stateRoot().resolve("clusters/untrusted")).doesNotExist();
             run(next, "backup now -c b").expect(0);
             run(next, "backup verify --all -c b").expect(0);
             var current = Files.readAllBytes(store.resolve("b/escrow.age"));
             run(next, "cluster forget b --yes").expect(0);
             assertThat(store.resolve("b/escrow.age")).hasBinaryContent(current);
 
-            DurableFiles.deleteTree(next.home());
+            DurableFiles.deleteTree(next.stateRoot());
             Files.delete(etcd.keyFile());
             assertThat(recover(trust + " -c a").expect(0).err())
                     .contains(etcd.keyFile() + " is missing on this machine");
@@ -294,7 +295,7 @@ class EscrowIT {
         run(next, "member restart prod-1 -c prod --yes").expect(0);
         run(next, "backup now -c prod").expect(0);
 
-        DurableFiles.deleteTree(next.home());
+        DurableFiles.deleteTree(next.stateRoot());
         DurableFiles.deleteTree(knownHosts.resolveSibling(""));
         fleet.reset();
         fleet.host(1).wipe();
@@ -308,7 +309,7 @@ class EscrowIT {
     }
 
     private boolean outdated() throws Exception {
-        var state = StateDirectory.open(old.home());
+        var state = ManagerState.open(old.stateRoot());
         var cluster = state.clusterDirectory("dev");
         return Escrow.outdated(cluster, state.spec(cluster));
     }
@@ -319,12 +320,12 @@ class EscrowIT {
     }
 
     private String fingerprint(String cluster) throws Exception {
-        var pki = old.home().resolve("clusters").resolve(cluster).resolve("pki");
+        var pki = old.stateRoot().resolve("clusters").resolve(cluster).resolve("pki");
         return ClusterPki.open(pki).signer().verifyingKey().fingerprint();
     }
 
     private void loseManager() throws Exception {
-        DurableFiles.deleteTree(old.home().resolve("clusters"));
+        DurableFiles.deleteTree(old.stateRoot().resolve("clusters"));
     }
 
     private CommandRun recover(String trust) {

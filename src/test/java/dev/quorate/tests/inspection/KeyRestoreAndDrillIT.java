@@ -214,7 +214,7 @@ class KeyRestoreAndDrillIT {
 
         var objects =
                 FormatsPage.expectAllOf(
-                        fixture.quorate.home().resolve("store").resolve(ArchivedCluster.NAME));
+                        fixture.quorate.stateRoot().resolve("store").resolve(ArchivedCluster.NAME));
 
         assertThat(objects)
                 .anyMatch(name -> name.contains("/drills/"))
@@ -224,7 +224,7 @@ class KeyRestoreAndDrillIT {
     }
 
     private static void assertNothingIsLeft() throws Exception {
-        var drills = fixture.quorate.home().resolve("drills");
+        var drills = fixture.quorate.stateRoot().resolve("drills");
         assertThat(MemberProcess.under(drills)).isEmpty();
         assertThat(drills.resolve(ArchivedCluster.NAME)).doesNotExist();
         JsonNode clusters = fixture.quorate.succeed("cluster", "list", "-o", "json").json();

@@ -69,8 +69,9 @@ class RecoveryProtectionIT {
     }
 
     private static ClusterSpec spec(InProcessCli of, String name) {
-        return new SpecReader(of.home().resolve("store"))
-                .readStored(of.home().resolve("clusters").resolve(name).resolve("cluster.yaml"))
+        return new SpecReader(of.stateRoot().resolve("store"))
+                .readStored(
+                        of.stateRoot().resolve("clusters").resolve(name).resolve("cluster.yaml"))
                 .orThrow();
     }
 
@@ -89,7 +90,7 @@ class RecoveryProtectionIT {
                         .formatted(server.endpoint());
         succeed(
                 "cluster create dev -f "
-                        + keys.writeSpec(quorate.home(), 3, store + OTHER_SETTINGS));
+                        + keys.writeSpec(quorate.stateRoot(), 3, store + OTHER_SETTINGS));
         backUp("dev");
         for (var host : spec(quorate, "dev").hosts().subList(0, 2)) {
             MemberProcess.on(host.localDataDir()).orElseThrow().kill();
@@ -119,7 +120,9 @@ class RecoveryProtectionIT {
     @Tag("full")
     void restoreUnderSameNameContinuesTheRepository() throws Exception {
         var store = "file://" + Files.createDirectory(directory.resolve("store"));
-        var file = keys.writeSpec(quorate.home(), 1, "    store: " + store + "\n" + OTHER_SETTINGS);
+        var file =
+                keys.writeSpec(
+                        quorate.stateRoot(), 1, "    store: " + store + "\n" + OTHER_SETTINGS);
         succeed("cluster create dev -f " + file);
         var original = spec(quorate, "dev");
         var old = backUp("dev");

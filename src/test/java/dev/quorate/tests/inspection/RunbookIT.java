@@ -7,7 +7,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.S3Server;
@@ -59,15 +59,15 @@ class RunbookIT {
         try (var server = S3Server.start(Files.createDirectory(root.resolve("s3")))) {
             server.createBucket("runbook");
             var encryption = EncryptionFixture.in(root);
-            var home = root.resolve("home");
+            var stateRoot = root.resolve("home");
             var bucket =
                     """
                         store: s3://runbook/some/where
                         s3: {endpoint: "%s", region: us-east-1, pathStyle: true}\
                     """
                             .formatted(server.endpoint());
-            var file = encryption.writeSpec(home, 3, bucket);
-            try (var fixture = ArchivedCluster.start(home, "-f", file.toString())) {
+            var file = encryption.writeSpec(stateRoot, 3, bucket);
+            try (var fixture = ArchivedCluster.start(stateRoot, "-f", file.toString())) {
                 runAll(new Scenario(fixture, Optional.of(encryption)));
             }
         }
@@ -193,14 +193,14 @@ class RunbookIT {
         void loseManager() throws Exception {
             fixture.quorate.run("backup", "now", "-c", ArchivedCluster.NAME);
             var lost = section("The manager is lost");
-            var home = fixture.quorate.home();
+            var stateRoot = fixture.quorate.stateRoot();
             var copy = Files.createDirectory(root.resolve("copy"));
-            moveAllButMembers(home, copy);
-            moveAllButMembers(copy, home);
+            moveAllButMembers(stateRoot, copy);
+            moveAllButMembers(copy, stateRoot);
             lost.subList(lost.size() - 5, lost.size() - 3).forEach(this::execute);
             if (encryption.isPresent()) {
                 assertThat(lost).hasSize(6);
-                moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
+                moveAllButMembers(stateRoot, Files.createDirectory(root.resolve("lost")));
                 assertThat(execute(lost.get(0))).contains("HEALTHY");
             }
 
@@ -236,14 +236,14 @@ class RunbookIT {
         }
 
         void loseEverything() throws Exception {
-            MemberProcess.killAll(fixture.quorate.home());
+            MemberProcess.killAll(fixture.quorate.stateRoot());
             var lost = section("Everything is lost");
             if (encryption.isEmpty()) {
                 restoreElsewhere("new-machine", lost);
                 return;
             }
             assertThat(lost).hasSize(2);
-            DurableFiles.deleteTree(fixture.quorate.home());
+            DurableFiles.deleteTree(fixture.quorate.stateRoot());
             execute(lost.get(0));
             execute(lost.get(1));
             expectKey(fixture.quorate, "dev", "app/0");
@@ -297,7 +297,7 @@ class RunbookIT {
         }
 
         private Path members() {
-            return fixture.quorate.home().resolve("data").resolve(ArchivedCluster.NAME);
+            return fixture.quorate.stateRoot().resolve("data").resolve(ArchivedCluster.NAME);
         }
 
         private Path data(String host) {
@@ -314,10 +314,12 @@ class RunbookIT {
     }
 
     private static void expectKey(InProcessCli manager, String name, String key) throws Exception {
-        var home = StateDirectory.open(manager.home());
+        var stateRoot = ManagerState.open(manager.stateRoot());
         try (var cluster =
                         Cluster.open(
-                                home, home.cluster(name).orElseThrow(), InstantSource.system());
+                                stateRoot,
+                                stateRoot.cluster(name).orElseThrow(),
+                                InstantSource.system());
                 var keys =
                         KeyValueClient.of(
                                 cluster.spec().hosts().stream().map(Observer::endpoint).toList(),

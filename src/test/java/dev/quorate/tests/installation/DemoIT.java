@@ -54,7 +54,7 @@ class DemoIT {
                 .as(demo.errors())
                 .isTrue();
         var link = URI.create(find("(http://\\S+)", demo.output()));
-        var home = Path.of(find("export QUORATE_HOME=(\\S+)", demo.output()));
+        var stateRoot = Path.of(find("export QUORATE_HOME=(\\S+)", demo.output()));
         try (var browser = HttpClient.newHttpClient()) {
             assertThat(
                             browser.send(
@@ -62,7 +62,7 @@ class DemoIT {
                                             BodyHandlers.discarding())
                                     .statusCode())
                     .isLessThan(400);
-            var token = new InProcessCli(home).succeed("ui", "--token").out().strip();
+            var token = new InProcessCli(stateRoot).succeed("ui", "--token").out().strip();
             for (var expected :
                     Map.of(
                                     "history",
@@ -90,8 +90,8 @@ class DemoIT {
             demo.await();
         }
         assertThat(demo.errors()).doesNotContain("error", "warning", "Exception");
-        assertThat(home).doesNotExist();
-        assertThat(MemberProcess.under(home)).isEmpty();
+        assertThat(stateRoot).doesNotExist();
+        assertThat(MemberProcess.under(stateRoot)).isEmpty();
     }
 
     private static String find(String pattern, String text) {

@@ -204,7 +204,7 @@ class KubeadmIT {
         assertThat(adopted.out()).contains("verified: hashkv");
         var ownCache =
                 new InProcessCli(
-                        quorate.home(),
+                        quorate.stateRoot(),
                         InstantSource.system(),
                         Map.of("QUORATE_CACHE", directory.resolve("cache").toString()));
         assertThat(ownCache.succeed("etcd", "copy", "-c", "remote").err())

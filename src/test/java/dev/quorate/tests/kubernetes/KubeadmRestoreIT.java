@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
@@ -61,11 +61,12 @@ public class KubeadmRestoreIT {
 
     /// Adopts the cluster as `prod`, with all of its nodes as hosts.
     public static void adopt(Quorate quorate, TestHosts hosts) throws IOException {
-        var home = quorate.home();
+        var stateRoot = quorate.stateRoot();
         for (var file : List.of("ca.crt", "healthcheck-client.crt", "healthcheck-client.key")) {
             var text = hosts.host(1).succeed("cat /etc/kubernetes/pki/etcd/" + file);
             Files.writeString(
-                    Files.createFile(home.resolve(file), DurableFiles.OWNER_FILE), text + "\n");
+                    Files.createFile(stateRoot.resolve(file), DurableFiles.OWNER_FILE),
+                    text + "\n");
         }
         var spec =
                 """
@@ -85,7 +86,7 @@ public class KubeadmRestoreIT {
                 """
                         .formatted(
                                 hosts.host(1).address(),
-                                home,
+                                stateRoot,
                                 TestHosts.USER,
                                 hosts.identityFile(),
                                 hosts.knownHosts(),
@@ -94,7 +95,7 @@ public class KubeadmRestoreIT {
                                                 "{name: %s, address: %s}"
                                                         .formatted(at.name(), at.address()))
                                         .collect(Collectors.joining(", ")));
-        var file = Files.writeString(home.resolve("prod.yaml"), spec);
+        var file = Files.writeString(stateRoot.resolve("prod.yaml"), spec);
         quorate.succeed("cluster", "create", "-f", file.toString(), "--yes");
     }
 
@@ -189,7 +190,7 @@ public class KubeadmRestoreIT {
         last.succeed("cd /etc/kubernetes/pki; mv etcd-ca.crt etcd/ca.crt");
         foreign.expectRefusal(6, "node h3 belongs to another cluster");
 
-        var file = QUORATE.home().resolve("clusters/prod/cluster.yaml");
+        var file = QUORATE.stateRoot().resolve("clusters/prod/cluster.yaml");
         var spec = Files.readString(file);
         Files.writeString(file, spec.replaceFirst(" *- name: h3\n.*\n", ""));
         var uncovered = run(LATEST);
@@ -311,7 +312,7 @@ public class KubeadmRestoreIT {
                 () -> run("cluster status prod").out(),
                 out -> out.contains("1/1 healthy"));
 
-        var file = QUORATE.home().resolve("clusters/prod/cluster.yaml");
+        var file = QUORATE.stateRoot().resolve("clusters/prod/cluster.yaml");
         var spec = Files.readString(file);
         Files.writeString(file, spec.replaceAll(" *- name: h[23]\n.*\n", ""));
         var alone = run(restoreTo(target));
@@ -327,7 +328,7 @@ public class KubeadmRestoreIT {
     @Order(7)
     void recognizesAFinishedRestoreWhileANodeIsDown() throws Exception {
         nodes.getLast().kill();
-        var state = StateDirectory.open(QUORATE.home()).cluster("prod").orElseThrow();
+        var state = ManagerState.open(QUORATE.stateRoot()).cluster("prod").orElseThrow();
         var finished = state.record();
         assertThat(finished.inPlace()).isPresent();
         assertThat(finished.state()).isEqualTo(ClusterRecord.State.ACTIVE);

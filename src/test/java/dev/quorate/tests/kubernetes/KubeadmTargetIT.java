@@ -41,7 +41,7 @@ class KubeadmTargetIT extends DataTargetContract {
     protected DataTarget open(Cluster cluster) throws Exception {
         return new KubeadmTarget(
                 cluster,
-                ControlPlane.read(cluster, quorate.home()),
+                ControlPlane.read(cluster, quorate.stateRoot()),
                 OPTIONS,
                 InstantSource.system(),
                 ProgressListener.NONE);

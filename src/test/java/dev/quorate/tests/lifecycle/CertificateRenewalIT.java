@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
@@ -81,9 +81,10 @@ class CertificateRenewalIT {
     /// Issues certificates with less than a third of their lifetime left. They fit the validity of
     /// a new cluster's CAs, which are backdated by one hour.
     private void issueExpiringCertificates(String name) throws IOException {
-        var home = StateDirectory.open(quorate.home());
+        var stateRoot = ManagerState.open(quorate.stateRoot());
         try (var cluster =
-                Cluster.open(home, home.cluster(name).orElseThrow(), InstantSource.system())) {
+                Cluster.open(
+                        stateRoot, stateRoot.cluster(name).orElseThrow(), InstantSource.system())) {
             for (var host : cluster.spec().hosts()) {
                 var member = cluster.hosts().inspect(host).identity().orElseThrow().member();
                 cluster.pki()
@@ -99,7 +100,7 @@ class CertificateRenewalIT {
     /// Returns the members' peer and server certificates.
     private List<JsonNode> certificates(String cluster) {
         var items =
-                new InProcessCli(quorate.home())
+                new InProcessCli(quorate.stateRoot())
                         .run("certs", "status", "-c", cluster, "-o", "json")
                         .json()
                         .path("items");

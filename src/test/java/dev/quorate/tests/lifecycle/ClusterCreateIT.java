@@ -69,7 +69,7 @@ class ClusterCreateIT {
 
     private Path writeSpec(String name, Path dataDirectory) throws IOException {
         return Files.writeString(
-                quorate.home().resolve(name + ".yaml"),
+                quorate.stateRoot().resolve(name + ".yaml"),
                 """
                 apiVersion: quorate.dev/v1
                 kind: EtcdCluster

@@ -36,11 +36,11 @@ class EndpointsHookIT {
     @BeforeEach
     void createClusterAndHook() throws IOException {
         cluster = quorate.create("prod", 3, "3.6.16");
-        calls = quorate.home().resolve("calls");
-        broken = quorate.home().resolve("broken");
+        calls = quorate.stateRoot().resolve("calls");
+        broken = quorate.stateRoot().resolve("broken");
         var script =
                 Files.writeString(
-                        quorate.home().resolve("hook.sh"),
+                        quorate.stateRoot().resolve("hook.sh"),
                         """
                         cd "$QUORATE_HOME"
                         if [ -e broken ]; then echo 'reload failed' >&2; exit 7; fi
@@ -49,7 +49,7 @@ class EndpointsHookIT {
         var stored = Files.readString(cluster.directory().resolve("cluster.yaml"));
         spec =
                 Files.writeString(
-                        quorate.home().resolve("prod.yaml"),
+                        quorate.stateRoot().resolve("prod.yaml"),
                         stored.replace(
                                         "  tls:\n",
                                         "  tls:\n"
@@ -86,7 +86,7 @@ class EndpointsHookIT {
 
         var variables =
                 Map.of(EndpointsHook.CLUSTER, "prod", EndpointsHook.ENDPOINTS, three.getLast());
-        var inHook = new InProcessCli(quorate.home(), InstantSource.system(), variables);
+        var inHook = new InProcessCli(quorate.stateRoot(), InstantSource.system(), variables);
         assertThat(inHook.succeed("cluster", "endpoints").out().lines())
                 .containsExactly(three.getLast());
     }
@@ -121,7 +121,7 @@ class EndpointsHookIT {
                 "--local",
                 "1",
                 "--yes");
-        assertThat(quorate.home().resolve("clusters/copy/cluster.yaml"))
+        assertThat(quorate.stateRoot().resolve("clusters/copy/cluster.yaml"))
                 .content()
                 .doesNotContain("hooks", "extraNames");
         assertThat(Files.readAllLines(calls)).isEqualTo(before);

@@ -86,7 +86,7 @@ class FullDatabaseIT {
                 .formatted(
                         Ports.free(),
                         Ports.free(),
-                        QUORATE.home().resolve("data").resolve("full").resolve("local-1"));
+                        QUORATE.stateRoot().resolve("data").resolve("full").resolve("local-1"));
     }
 
     /// Writes until the quota is reached and returns the number of values written.

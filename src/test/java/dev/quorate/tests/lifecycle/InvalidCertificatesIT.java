@@ -7,7 +7,7 @@ import dev.quorate.certs.CertificateAuthority;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
@@ -131,7 +131,8 @@ class InvalidCertificatesIT {
     }
 
     private Cluster open() throws IOException {
-        var home = StateDirectory.open(quorate.home());
-        return Cluster.open(home, home.cluster("dev").orElseThrow(), InstantSource.system());
+        var stateRoot = ManagerState.open(quorate.stateRoot());
+        return Cluster.open(
+                stateRoot, stateRoot.cluster("dev").orElseThrow(), InstantSource.system());
     }
 }

@@ -98,7 +98,7 @@ class MemberCommandsIT {
         var stored = Files.readString(cluster.directory().resolve("cluster.yaml"));
         var changed =
                 Files.writeString(
-                        quorate.home().resolve("changed.yaml"),
+                        quorate.stateRoot().resolve("changed.yaml"),
                         stored.replace("members: 4", "members: 3")
                                 .replaceFirst("quota: \\S+", "quota: 3GiB"));
 

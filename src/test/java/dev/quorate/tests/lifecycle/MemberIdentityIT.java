@@ -104,7 +104,7 @@ class MemberIdentityIT {
         var specification =
                 Files.copy(
                         first.directory().resolve("cluster.yaml"),
-                        quorate.home().resolve("again.yaml"));
+                        quorate.stateRoot().resolve("again.yaml"));
         quorate.succeed("cluster", "destroy", "reborn", "--confirm", "reborn");
 
         quorate.succeed("cluster", "create", "reborn", "-f", specification.toString());
@@ -124,7 +124,7 @@ class MemberIdentityIT {
                     second.dataDirectory("local-3").resolve("member"));
             var run = quorate.run("member", "start", "reborn-3", "-c", "reborn", "--timeout", "5s");
             assertThat(run.exitCode()).as(run.toString()).isIn(6, 14);
-            var mixed = status(new InProcessCli(quorate.home()), "reborn");
+            var mixed = status(new InProcessCli(quorate.stateRoot()), "reborn");
             assertThat(mixed.path("health").asString()).isEqualTo("DEGRADED");
             assertThat(mixed.path("clusterId")).isEqualTo(after.path("clusterId"));
             assertThat(ManagedCluster.each(mixed, "id"))
@@ -147,7 +147,7 @@ class MemberIdentityIT {
     @Tag("full")
     @Test
     void membersOfOldClusterCannotJoinRestoredCluster() throws Exception {
-        var manager = new InProcessCli(quorate.home());
+        var manager = new InProcessCli(quorate.stateRoot());
         manager.succeed("cluster", "create", "old", "--local", "3", "--etcd-version", "3.6.16");
         var old = quorate.cluster("old", "3.6.16");
         try (var writer = RecordingWriter.to(old)) {
@@ -208,7 +208,7 @@ class MemberIdentityIT {
     ///
     /// @return the new location
     private static Path hide(ManagedCluster cluster, String host) throws IOException {
-        var hidden = Files.createTempDirectory(cluster.quorate().home(), "hidden-");
+        var hidden = Files.createTempDirectory(cluster.quorate().stateRoot(), "hidden-");
         move(cluster.dataDirectory(host).resolve("member"), hidden.resolve("member"));
         return hidden;
     }

@@ -19,7 +19,7 @@ class ResumedOperationIT {
     private InProcessCli quorate;
 
     @BeforeEach
-    void home() {
+    void stateRoot() {
         quorate = new InProcessCli(directory.resolve("home"));
     }
 

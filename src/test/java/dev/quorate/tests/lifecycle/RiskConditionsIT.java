@@ -25,7 +25,8 @@ class RiskConditionsIT {
     void reportsTwoVotersAndAnUnfinishedCaRotation() throws Exception {
         quorate.create("dev", 1, "3.6.16");
         quorate.run("member", "add", "-c", "dev", "--yes").expect(3);
-        var rotation = Files.createDirectories(quorate.home().resolve("clusters/dev/pki/rotation"));
+        var rotation =
+                Files.createDirectories(quorate.stateRoot().resolve("clusters/dev/pki/rotation"));
         var two = quorate.run("cluster", "status", "dev", "-o", "json").expect(3).out();
         assertThat(two).contains("any failure loses quorum").doesNotContain("CaRotation");
 
@@ -37,14 +38,14 @@ class RiskConditionsIT {
     @Test
     @Tag("full")
     void drillAndStatusReportAFullDisk() throws Exception {
-        try (var _ = Volume.empty(quorate.home().resolve("data"), 600 << 20)) {
+        try (var _ = Volume.empty(quorate.stateRoot().resolve("data"), 600 << 20)) {
             var cluster = quorate.create("dev", 1, "3.6.16");
             try {
                 quorate.succeed("backup", "now", "-c", "dev");
                 assertThat(quorate.succeed("dr", "drill", "-c", "dev").err()).contains("meet the");
                 assertThat(quorate.succeed("dr", "status").out()).startsWith("Local record");
                 assertThat(cluster.status().toString()).contains("DiskLow");
-                var filler = "of=" + quorate.home().resolve("data/filler");
+                var filler = "of=" + quorate.stateRoot().resolve("data/filler");
                 new ProcessBuilder("dd", "if=/dev/zero", filler, "bs=1M").start().waitFor();
                 var status = quorate.run("cluster", "status", "dev").expect(3);
                 assertThat(status.out()).contains("the disk of dev-1 is full");

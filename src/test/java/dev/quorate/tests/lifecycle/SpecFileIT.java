@@ -48,7 +48,7 @@ class SpecFileIT {
     }
 
     private static String file(String spec) throws IOException {
-        return Files.writeString(Files.createTempFile(QUORATE.home(), "spec", ".yaml"), spec)
+        return Files.writeString(Files.createTempFile(QUORATE.stateRoot(), "spec", ".yaml"), spec)
                 .toString();
     }
 

@@ -31,11 +31,11 @@ class UnknownFlagIT {
     void createReportsFlagLocationAndCreatesNothing(String version, String flag, String remedy)
             throws IOException {
         var file = writeSpec(version, flag);
-        var home = directory.resolve("home");
+        var stateRoot = directory.resolve("home");
 
         for (var more : new String[] {"--yes", "--dry-run"}) {
             var created =
-                    new InProcessCli(home)
+                    new InProcessCli(stateRoot)
                             .run("cluster", "create", "dev", "-f", file.toString(), more);
 
             assertThat(created.exitCode()).isEqualTo(2);
@@ -44,26 +44,26 @@ class UnknownFlagIT {
                             file + ":15:7: spec.etcd.flags." + flag,
                             "etcd %s has no flag %s".formatted(version, flag),
                             remedy);
-            assertThat(home).doesNotExist();
+            assertThat(stateRoot).doesNotExist();
         }
     }
 
     @Test
     void planAndApplyRejectUnknownFlag() throws IOException {
-        var home = new InProcessCli(directory.resolve("home"));
-        home.succeed(
+        var stateRoot = new InProcessCli(directory.resolve("home"));
+        stateRoot.succeed(
                 "cluster", "create", "dev", "-f", writeSpec("3.6.16", "snapshot-count").toString());
         try {
             var file = writeSpec("3.6.16", "snapshot-cuont");
 
             for (var verb : new String[] {"plan", "apply"}) {
-                var refused = home.run("cluster", verb, "-c", "dev", "-f", file.toString());
+                var refused = stateRoot.run("cluster", verb, "-c", "dev", "-f", file.toString());
 
                 assertThat(refused.exitCode()).isEqualTo(2);
                 assertThat(refused.err()).contains(":15:7: ", "did you mean snapshot-count?");
             }
         } finally {
-            home.succeed("cluster", "destroy", "dev", "--confirm", "dev");
+            stateRoot.succeed("cluster", "destroy", "dev", "--confirm", "dev");
         }
     }
 

@@ -375,7 +375,7 @@ class UpgradeIT {
     }
 
     private String file(String spec) throws IOException {
-        return Files.writeString(quorate.home().resolve("changed.yaml"), spec).toString();
+        return Files.writeString(quorate.stateRoot().resolve("changed.yaml"), spec).toString();
     }
 
     private static String withFlag(String spec, String flag) {

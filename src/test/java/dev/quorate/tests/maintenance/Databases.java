@@ -64,9 +64,10 @@ public final class Databases {
     static void edit(Quorate quorate, String cluster, String from, String to) throws IOException {
         var spec =
                 Files.readString(
-                        quorate.home().resolve("clusters/%s/cluster.yaml".formatted(cluster)));
+                        quorate.stateRoot().resolve("clusters/%s/cluster.yaml".formatted(cluster)));
         assertThat(spec).contains(from);
-        var copy = Files.writeString(quorate.home().resolve("copy.yaml"), spec.replace(from, to));
+        var copy =
+                Files.writeString(quorate.stateRoot().resolve("copy.yaml"), spec.replace(from, to));
         quorate.succeed(
                 "cluster", "apply", "-c", cluster, "-f", copy.toString(), "--confirm", cluster);
     }

@@ -176,7 +176,7 @@ class ExternalMaintenanceIT {
                             .orElseThrow()
                             .path("id")
                             .asString());
-            var record = quorate.home().resolve("clusters/prod/records/hashkv.json");
+            var record = quorate.stateRoot().resolve("clusters/prod/records/hashkv.json");
             var outdated =
                     Files.readString(record).replaceFirst("\"at\" ?: ?\"\\d{4}", "\"at\":\"2001");
             assertThat(outdated).contains("2001-");

@@ -52,7 +52,7 @@ public record DaemonTestCluster(Quorate quorate, ManagedCluster cluster) {
 
     /// Returns a runner for commands in the test's JVM.
     public InProcessCli cli() {
-        return new InProcessCli(quorate.home());
+        return new InProcessCli(quorate.stateRoot());
     }
 
     public JsonNode status() {

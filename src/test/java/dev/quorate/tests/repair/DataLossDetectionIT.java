@@ -3,7 +3,7 @@ package dev.quorate.tests.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.Disk;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -75,8 +75,8 @@ class DataLossDetectionIT {
 
     /// Returns the applied index that the daemon has recorded for a member.
     private static long recordedAppliedIndex(MemberId id) throws IOException {
-        var home = StateDirectory.open(QUORATE.home()).cluster("noloss").orElseThrow();
-        return home.appliedIndexes().getOrDefault(id, 0L);
+        var stateRoot = ManagerState.open(QUORATE.stateRoot()).cluster("noloss").orElseThrow();
+        return stateRoot.appliedIndexes().getOrDefault(id, 0L);
     }
 
     @Test

@@ -272,7 +272,7 @@ class MemberFaultsIT {
                 List.of("--initial-cluster=" + peers.group(1), "--initial-cluster-state=existing"));
         new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(QUORATE.home().resolve("by-hand.log").toFile())
+                .redirectOutput(QUORATE.stateRoot().resolve("by-hand.log").toFile())
                 .start();
         fixture.awaitReplaced(id);
         return fixture.cluster().process("local-2");
@@ -295,7 +295,7 @@ class MemberFaultsIT {
                                 Ports.free(), peerPort, fixture.cluster().dataDirectory("local-4"));
         var changed =
                 Files.writeString(
-                        QUORATE.home().resolve("spare.yaml"),
+                        QUORATE.stateRoot().resolve("spare.yaml"),
                         specified.replace("  etcd:\n", spare + "  etcd:\n"));
         fixture.cli()
                 .succeed("cluster", "apply", "-c", "trouble", "-f", changed.toString(), "--yes");

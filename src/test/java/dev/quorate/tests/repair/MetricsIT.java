@@ -36,7 +36,7 @@ class MetricsIT {
     @Tag("full")
     void metricsTrackKilledAndRestartedMember() throws Exception {
         var watched = DaemonTestCluster.create(quorate, "counted");
-        var here = new InProcessCli(quorate.home());
+        var here = new InProcessCli(quorate.stateRoot());
         var daemon = quorate.start("daemon", "run", "--listen", address(), "--log-format", "json");
         await("ready", () -> get("/readyz").statusCode() == 200);
         awaitMetric(

@@ -22,7 +22,7 @@ class EncryptedInPlaceIT {
     void needsIdentityAndStoreOnlyToRecoverFromBackups(@TempDir Path directory) throws Exception {
         var keys = EncryptionFixture.in(directory);
         quorate.succeed(
-                "cluster", "create", "-f", keys.writeSpec(quorate.home(), 1, "").toString());
+                "cluster", "create", "-f", keys.writeSpec(quorate.stateRoot(), 1, "").toString());
         var cluster = quorate.cluster("dev", "3.6.16");
         var endpoint = cluster.endpoints().getFirst();
         cluster.etcdctl(endpoint, "put", "config", "backed up");
@@ -34,14 +34,14 @@ class EncryptedInPlaceIT {
         quorate.succeed((restore + " --identity " + keys.identity()).split(" "));
         assertThat(cluster.etcdctl(endpoint, "get", "config")).contains("backed up");
 
-        Files.move(quorate.home().resolve("store"), quorate.home().resolve("unmounted"));
+        Files.move(quorate.stateRoot().resolve("store"), quorate.stateRoot().resolve("unmounted"));
         var undo = quorate.succeed("restore", "undo", "-c", "dev", "--confirm", "dev");
 
         assertThat(undo.err()).contains("warning: cannot save the current state");
         assertThat(cluster.etcdctl(endpoint, "get", "config")).contains("latest");
         assertThat(cluster.status().toString())
                 .contains("the restored data has no backup", "quorate backup now -c dev");
-        Files.move(quorate.home().resolve("unmounted"), quorate.home().resolve("store"));
+        Files.move(quorate.stateRoot().resolve("unmounted"), quorate.stateRoot().resolve("store"));
         quorate.succeed("backup", "now", "-c", "dev");
         assertThat(cluster.status().toString()).doesNotContain("has no backup");
         assertThat(quorate.run("cluster", "status", "dev").out()).contains("any revision from");

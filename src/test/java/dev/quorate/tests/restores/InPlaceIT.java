@@ -7,7 +7,7 @@ import dev.quorate.app.status.DataComparison;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -387,13 +387,13 @@ class InPlaceIT {
 
     /// Saves a snapshot, and returns the command that restores it.
     private String restoreOfSnapshotFile(ManagedCluster cluster) throws Exception {
-        var file = quorate.home().resolve("old.db").toString();
+        var file = quorate.stateRoot().resolve("old.db").toString();
         cluster.etcdctl(cluster.endpoints().getFirst(), "snapshot", "save", file);
         return "restore run -c dev --in-place --confirm dev --from-file " + file;
     }
 
     private StoredClusterState state() throws Exception {
-        return StateDirectory.open(quorate.home()).cluster("dev").orElseThrow();
+        return ManagerState.open(quorate.stateRoot()).cluster("dev").orElseThrow();
     }
 
     private List<String> held() {

@@ -63,7 +63,7 @@ class KilledRestoreIT {
         assertThat(reached).isTrue();
         source.etcdctl(source.endpoints().getFirst(), "put", "new", "2");
         QUORATE.succeed("backup", "now", "-c", "growing");
-        var manager = new InProcessCli(QUORATE.home());
+        var manager = new InProcessCli(QUORATE.stateRoot());
 
         manager.run(growing("--to-revision", "2")).expectRefusal(6, "grown", "latest");
         manager.succeed(growing("--latest"));
@@ -100,7 +100,7 @@ class KilledRestoreIT {
         first.kill();
         assertThat(reached).as("killed at line %d", lines).isTrue();
 
-        new InProcessCli(QUORATE.home()).succeed(command(cluster));
+        new InProcessCli(QUORATE.stateRoot()).succeed(command(cluster));
 
         expectRestored(cluster, "killed at line %d".formatted(lines));
         cluster.remove();

@@ -168,7 +168,7 @@ class KnownBackupFailuresIT {
     @Test
     @Tag("full")
     void restoresFiveMegabyteValue() throws Exception {
-        var home = Files.createDirectory(root.resolve("large"));
+        var stateRoot = Files.createDirectory(root.resolve("large"));
         var file =
                 Files.writeString(
                         root.resolve("large.yaml"),
@@ -187,10 +187,10 @@ class KnownBackupFailuresIT {
                                         VERSION,
                                         Ports.free(),
                                         Ports.free(),
-                                        home.resolve("data/dev/local-1")));
+                                        stateRoot.resolve("data/dev/local-1")));
         var value = new byte[5_000_025];
         new Random(3).nextBytes(value);
-        try (var large = RestoreFixture.start(home, VERSION, "-f", file.toString())) {
+        try (var large = RestoreFixture.start(stateRoot, VERSION, "-f", file.toString())) {
             large.awaitArchived(large.put("large", value));
             large.awaitArchived(large.change("put", "after", "1"));
             var expected = large.pairs("dev");
@@ -229,7 +229,7 @@ class KnownBackupFailuresIT {
             restore(last, "--as", "half", "--local", "1").expectRefusal(13, "corrupt");
 
             assertThat(file).doesNotExist();
-            var data = bench.manager.home().resolve("data/half");
+            var data = bench.manager.stateRoot().resolve("data/half");
             assertThat(MemberProcess.under(data)).isEmpty();
             if (Files.exists(data)) {
                 try (var left = Files.walk(data)) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -36,7 +36,7 @@ class OutdatedStateIT {
         var restore = "restore run -c dev --latest --in-place --confirm dev";
         var saved = run(restore + " -o json").expect(0).json().path("savedBackup").asString();
         put(cluster, "later");
-        var state = StateDirectory.open(quorate.home()).cluster("dev").orElseThrow();
+        var state = ManagerState.open(quorate.stateRoot()).cluster("dev").orElseThrow();
         var unfinished = state.record().in(ClusterRecord.State.RESTORING);
 
         state.write(unfinished);

@@ -179,7 +179,8 @@ class PointInTimeIT {
                 assertThat(on.grantedSeconds("served", lease)).isEqualTo(3600);
             }
         }
-        var origin = Files.readString(on.manager.home().resolve("clusters/served/record.json"));
+        var origin =
+                Files.readString(on.manager.stateRoot().resolve("clusters/served/record.json"));
         assertThat(origin).contains("@" + expected.revision());
         on.manager.succeed("cluster", "destroy", "served", "--confirm", "served");
     }
@@ -281,7 +282,7 @@ class PointInTimeIT {
 
         var before = "--rev=" + (deletedAt - 1);
         assertThat(bench.etcdctlOf("old", "get", "config", before)).isEqualTo("config\nkept\n");
-        assertThat(bench.manager.home().resolve("clusters/old/cluster.yaml"))
+        assertThat(bench.manager.stateRoot().resolve("clusters/old/cluster.yaml"))
                 .content()
                 .doesNotContain("auto-compaction");
         bench.manager.succeed("cluster", "destroy", "old", "--confirm", "old");

@@ -18,7 +18,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.rebuild.RestoreSource;
@@ -83,30 +83,31 @@ final class RestoreFixture implements AutoCloseable {
         this.manager = manager;
         this.programs = programs;
         this.cluster = cluster;
-        this.address = new StoreAddress.Directory(manager.home().resolve("store"));
+        this.address = new StoreAddress.Directory(manager.stateRoot().resolve("store"));
         this.store = Stores.openOrCreate(address, StoreSettings.DEFAULT);
     }
 
-    static RestoreFixture start(Path home, String version) throws Exception {
-        return start(home, version, "--local", "1", "--etcd-version", version);
+    static RestoreFixture start(Path stateRoot, String version) throws Exception {
+        return start(stateRoot, version, "--local", "1", "--etcd-version", version);
     }
 
     /// @param create options for `cluster create`
-    static RestoreFixture start(Path home, String version, String... create) throws Exception {
-        var manager = new InProcessCli(home);
+    static RestoreFixture start(Path stateRoot, String version, String... create) throws Exception {
+        var manager = new InProcessCli(stateRoot);
         var command = new ArrayList<>(List.of("cluster", "create", "dev"));
         command.addAll(List.of(create));
         manager.succeed(command.toArray(String[]::new));
         var bench =
                 new RestoreFixture(
-                        manager, EtcdTestBinaries.of(version), open(manager.home(), "dev"));
+                        manager, EtcdTestBinaries.of(version), open(manager.stateRoot(), "dev"));
         bench.startArchiver();
         return bench;
     }
 
     private static Cluster open(Path root, String name) throws IOException {
-        var home = StateDirectory.open(root);
-        return Cluster.open(home, home.cluster(name).orElseThrow(), InstantSource.system());
+        var stateRoot = ManagerState.open(root);
+        return Cluster.open(
+                stateRoot, stateRoot.cluster(name).orElseThrow(), InstantSource.system());
     }
 
     /// Starts the archiver.
@@ -209,7 +210,7 @@ final class RestoreFixture implements AutoCloseable {
 
     /// Runs etcdctl against another cluster in the same state directory.
     String etcdctlOf(String name, String... arguments) throws Exception {
-        try (var other = open(manager.home(), name)) {
+        try (var other = open(manager.stateRoot(), name)) {
             return etcdctl(other, arguments);
         }
     }
@@ -236,7 +237,7 @@ final class RestoreFixture implements AutoCloseable {
 
     /// Returns all keys of the named cluster, as reported by etcdctl.
     List<String> pairs(String name) throws Exception {
-        try (var other = open(manager.home(), name)) {
+        try (var other = open(manager.stateRoot(), name)) {
             return pairs(other);
         }
     }
@@ -252,7 +253,7 @@ final class RestoreFixture implements AutoCloseable {
 
     /// Returns the granted TTL of a lease in the named cluster.
     long grantedSeconds(String name, long lease) throws Exception {
-        try (var other = open(manager.home(), name)) {
+        try (var other = open(manager.stateRoot(), name)) {
             return JSON.readTree(
                             etcdctl(
                                     other,
@@ -339,7 +340,7 @@ final class RestoreFixture implements AutoCloseable {
                         .filter(at -> at.first() <= revision && revision <= at.last())
                         .findFirst()
                         .orElseThrow();
-        return manager.home().resolve("store").resolve(entry.key().text());
+        return manager.stateRoot().resolve("store").resolve(entry.key().text());
     }
 
     /// Returns the backup and segments that restore a revision.
@@ -358,7 +359,7 @@ final class RestoreFixture implements AutoCloseable {
         stopArchiver();
         cluster.close();
         store.close();
-        for (var name : StateDirectory.open(manager.home()).clusters()) {
+        for (var name : ManagerState.open(manager.stateRoot()).clusters()) {
             manager.run("cluster", "destroy", name, "--confirm", name);
         }
     }

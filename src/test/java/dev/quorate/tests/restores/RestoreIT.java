@@ -7,7 +7,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -67,8 +67,9 @@ class RestoreIT {
     }
 
     private static Cluster open(InProcessCli manager, String name) throws Exception {
-        var home = StateDirectory.open(manager.home());
-        return Cluster.open(home, home.cluster(name).orElseThrow(), InstantSource.system());
+        var stateRoot = ManagerState.open(manager.stateRoot());
+        return Cluster.open(
+                stateRoot, stateRoot.cluster(name).orElseThrow(), InstantSource.system());
     }
 
     private static KeyValueClient values(Cluster cluster) throws Exception {

@@ -44,7 +44,7 @@ class SurvivorChoiceIT {
         assertThat(run(PLAN + " --from dev-1").expect(0).json().path("notes").toString())
                 .contains("the data of this member differs");
         run("dr rescue %s --to-file %s/out.db"
-                        .formatted(cluster.dataDirectory("local-1"), quorate.home()))
+                        .formatted(cluster.dataDirectory("local-1"), quorate.stateRoot()))
                 .expect(3);
     }
 

@@ -63,7 +63,8 @@ class SurvivorIT {
         var cluster = quorate.create("dev", 1, VERSION);
         var directory = cluster.dataDirectory("local-1");
         var database = new DatabasePages(directory).file();
-        var restore = "restore run --to-file %s --from-file ".formatted(quorate.home() + "/out.db");
+        var restore =
+                "restore run --to-file %s --from-file ".formatted(quorate.stateRoot() + "/out.db");
         run(restore + directory).expectRefusal(2, "in use");
         run(restore + database).expectRefusal(2, "in use");
         var process = cluster.process("local-1");
@@ -89,11 +90,12 @@ class SurvivorIT {
         var database = new DatabasePages(cluster.dataDirectory("local-1")).file();
         // The database is then behind the log, whenever the member is killed.
         var spec = cluster.directory().resolve("cluster.yaml");
-        var stored = new SpecReader(quorate.home().resolve("store")).readStored(spec).orThrow();
+        var stored =
+                new SpecReader(quorate.stateRoot().resolve("store")).readStored(spec).orThrow();
         var delayed =
                 SpecWriter.yaml(
                         stored.requireManaged().withFlags(Map.of("backend-batch-interval", "1h")));
-        var file = Files.writeString(quorate.home().resolve("delayed.yaml"), delayed);
+        var file = Files.writeString(quorate.stateRoot().resolve("delayed.yaml"), delayed);
         run("cluster apply -c dev --yes -f " + file).expect(3);
         cluster.process("local-1").kill();
         run("member start dev-1 -c dev --yes").expect(0);
@@ -145,7 +147,7 @@ class SurvivorIT {
         int members = twoSurvive ? 5 : 3;
         var cluster = quorate.create("dev", members, VERSION);
         var encrypted = evidence == Evidence.ENCRYPTED_ARCHIVE;
-        var identity = encrypted ? " --identity " + cluster.encrypt(quorate.home()) : "";
+        var identity = encrypted ? " --identity " + cluster.encrypt(quorate.stateRoot()) : "";
         var links = PeerLinks.among(cluster);
         int leader = awaitLeader(cluster, -1);
         var others = IntStream.range(0, members).filter(i -> i != leader).boxed().toList();
@@ -290,7 +292,7 @@ class SurvivorIT {
         run("restore run --as copy --local 1 --yes --from-file " + cluster.dataDirectory("local-2"))
                 .expectRefusal(13, "partial", "quorate dr rescue");
 
-        var moved = quorate.home().resolve("member");
+        var moved = quorate.stateRoot().resolve("member");
         var first = cluster.dataDirectory("local-1").resolve("member");
         Files.move(first, moved);
         assertThat(run(PLAN).expect(0).err())

@@ -57,7 +57,7 @@ class TamperedStoreIT {
     @BeforeAll
     static void createTwoBackupsAndArchive() throws Exception {
         bench = RestoreFixture.start(root.resolve("home"), VERSION);
-        store = bench.manager.home().resolve("store/dev");
+        store = bench.manager.stateRoot().resolve("store/dev");
         change("one");
         older = backUp(bench.manager);
         change("two");
@@ -76,7 +76,7 @@ class TamperedStoreIT {
             backUp(other.manager);
             other.stopArchiver();
             foreignStore = root.resolve("foreign");
-            copy(other.manager.home().resolve("store/dev"), foreignStore);
+            copy(other.manager.stateRoot().resolve("store/dev"), foreignStore);
         }
     }
 

@@ -72,7 +72,7 @@ public record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
     }
 
     private InProcessCli cli() {
-        return new InProcessCli(quorate.home());
+        return new InProcessCli(quorate.stateRoot());
     }
 
     CommandRun status() {

@@ -62,11 +62,11 @@ public record SecondaryCluster(ScheduledCluster scheduled) {
     }
 
     public CommandRun run(String command) {
-        return run(scheduled.quorate().home(), command);
+        return run(scheduled.quorate().stateRoot(), command);
     }
 
-    public static CommandRun run(Path home, String command) {
-        return new InProcessCli(home).run(command.split(" "));
+    public static CommandRun run(Path stateRoot, String command) {
+        return new InProcessCli(stateRoot).run(command.split(" "));
     }
 
     public JsonNode secondary() {

@@ -46,7 +46,7 @@ class SecondaryStoreIT {
     }
 
     private String fingerprint() throws IOException {
-        var manifest = Files.readString(quorate.home().resolve("store/prod/cluster.json"));
+        var manifest = Files.readString(quorate.stateRoot().resolve("store/prod/cluster.json"));
         return new JsonMapper().readTree(manifest).path("signer").path("fingerprint").asString();
     }
 
@@ -94,7 +94,7 @@ class SecondaryStoreIT {
                 .contains("Secondary store", there.strip());
         daemon.kill();
         var keys = " --trust %s --identity %s".formatted(fingerprint(), identity);
-        DurableFiles.deleteTree(quorate.home().resolve("store"));
+        DurableFiles.deleteTree(quorate.stateRoot().resolve("store"));
         var machine = root.resolve("machine");
         var file = root.resolve("restored.db");
         SecondaryCluster.run(
@@ -167,7 +167,7 @@ class SecondaryStoreIT {
         var id = backUp(cluster);
         cluster.scheduled().drills("0 0 29 2 *");
         // An attacker cannot prevent drills with an object that the copy skips.
-        Files.writeString(quorate.home().resolve("store/prod/lineages/planted.json"), "{}");
+        Files.writeString(quorate.stateRoot().resolve("store/prod/lineages/planted.json"), "{}");
         var daemon = cluster.scheduled().startDaemon();
         cluster.scheduled().awaitArchived("key");
         cluster.awaitCopy();
@@ -215,7 +215,7 @@ class SecondaryStoreIT {
                         .path("id")
                         .asString();
         cluster.run("backup copy -c prod").expect(0);
-        try (var files = Files.walk(quorate.home().resolve("store"))) {
+        try (var files = Files.walk(quorate.stateRoot().resolve("store"))) {
             for (var hold : files.filter(each -> each.endsWith("hold.json")).toList()) {
                 Files.delete(hold);
             }
@@ -253,7 +253,7 @@ class SecondaryStoreIT {
 
         cluster.run("backup prune -c prod --keep 1 --window 1s --yes" + there).expect(0);
         assertThat(cluster.run("backup list -c prod" + there).out()).doesNotContain(oldest);
-        try (var files = Files.walk(quorate.home().resolve("store/prod/snapshots"))) {
+        try (var files = Files.walk(quorate.stateRoot().resolve("store/prod/snapshots"))) {
             for (var folder : files.filter(each -> each.toString().endsWith(oldest)).toList()) {
                 DurableFiles.deleteTree(folder);
             }
@@ -267,7 +267,7 @@ class SecondaryStoreIT {
     void changeOfStoreNamesOldStoreUntilPrintedCopyHasRun() throws Exception {
         var cluster = new SecondaryCluster(ScheduledCluster.create(quorate, "prod", "0 0 29 2 *"));
         var id = backUp(cluster);
-        var old = "--store file://" + quorate.home().resolve("store");
+        var old = "--store file://" + quorate.stateRoot().resolve("store");
         var spec =
                 Files.writeString(
                         root.resolve("moved.yaml"),
@@ -300,7 +300,7 @@ class SecondaryStoreIT {
         var id = backUp(cluster);
         var machine = root.resolve("machine");
         var target = root.resolve("third");
-        var source = "file://" + quorate.home().resolve("store");
+        var source = "file://" + quorate.stateRoot().resolve("store");
         var copy = "backup copy -c prod --store %s --to file://%s".formatted(source, target);
 
         SecondaryCluster.run(machine, copy).expectRefusal(12, "--trust FINGERPRINT");
@@ -314,7 +314,7 @@ class SecondaryStoreIT {
         var trusted = copy + " --trust " + fingerprint();
         SecondaryCluster.run(machine, trusted).expect(0);
         assertThat(cluster.run("backup list -c prod --store file://" + target).out()).contains(id);
-        Files.writeString(quorate.home().resolve("store/prod/lineages/planted.json"), "{}");
+        Files.writeString(quorate.stateRoot().resolve("store/prod/lineages/planted.json"), "{}");
         assertThat(SecondaryCluster.run(machine, trusted).expect(3).err())
                 .contains(
                         "skipped 1 object",

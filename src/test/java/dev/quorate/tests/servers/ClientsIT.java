@@ -41,11 +41,11 @@ class ClientsIT {
     @Test
     void clientKeepsWorkingThroughHaproxyWhileHostIsReplaced() throws Exception {
         var programs = DebianPrograms.unpack();
-        var home = quorate.home();
+        var stateRoot = quorate.stateRoot();
         var port = freePort();
         var hook =
                 Files.writeString(
-                        home.resolve("hook.sh"),
+                        stateRoot.resolve("hook.sh"),
                         programs.exports()
                                 + """
                                 set -e
@@ -61,8 +61,8 @@ class ClientsIT {
                                                 BALANCER,
                                                 port));
         var cluster = fleet.create(quorate, "prod", 3, 4);
-        quorate.succeed("certs", "issue", "haproxy", "-c", "prod", "--out", home + "/tls");
-        programs.shell(home, "cat tls/cert.pem tls/key.pem >tls/client.pem; touch haproxy.pid")
+        quorate.succeed("certs", "issue", "haproxy", "-c", "prod", "--out", stateRoot + "/tls");
+        programs.shell(stateRoot, "cat tls/cert.pem tls/key.pem >tls/client.pem; touch haproxy.pid")
                 .expect(0);
         var spec =
                 fleet.spec(
@@ -81,7 +81,7 @@ class ClientsIT {
             assertThat(replaced.err())
                     .containsSubsequence(
                             "Promoted prod-4", "hook with 3 endpoints", "Removed prod-1");
-            assertThat(home.resolve("haproxy.cfg"))
+            assertThat(stateRoot.resolve("haproxy.cfg"))
                     .content()
                     .contains(fleet.host(4).address())
                     .doesNotContain(fleet.host(1).address());
@@ -95,7 +95,7 @@ class ClientsIT {
 
             // Without a usable certificate every health check fails, but clients are still served.
             programs.shell(
-                            home,
+                            stateRoot,
                             "sed -i 's/ crt [^ ]*//; s/inter 2s/inter 50ms/' haproxy.cfg && haproxy"
                                 + " -db -f haproxy.cfg -st $(cat haproxy.pid) >checks.log 2>&1 &"
                                 + " echo $! >>pids")
@@ -103,7 +103,7 @@ class ClientsIT {
             await().atMost(DEADLINE)
                     .ignoreExceptions()
                     .until(() ->
-                            Files.readString(home.resolve("checks.log"))
+                            Files.readString(stateRoot.resolve("checks.log"))
                                     .contains("no server available"));
             assertThat(health(programs, port).expect(0).out()).contains("\"health\":\"true\"");
 
@@ -111,37 +111,37 @@ class ClientsIT {
         } finally {
             var _ =
                     programs.shell(
-                            home,
+                            stateRoot,
                             "for pid in $(cat pids nginx.pid); do grep -qsE"
                                 + " 'haproxy|nginx|prometheus' /proc/$pid/comm && kill $pid; done");
         }
     }
 
     private void assertNginxAndPrometheusWork(DebianPrograms programs) throws Exception {
-        var home = quorate.home();
+        var stateRoot = quorate.stateRoot();
         var port = freePort();
         Files.writeString(
-                home.resolve("nginx.conf"),
+                stateRoot.resolve("nginx.conf"),
                 "load_module %s/usr/lib/nginx/modules/ngx_stream_module.so; pid nginx.pid; events {}\n"
                                 .formatted(programs.root())
                         + settings("nginx", port));
-        programs.shell(home, "nginx -p \"$PWD\" -e nginx.log -c nginx.conf").expect(0);
+        programs.shell(stateRoot, "nginx -p \"$PWD\" -e nginx.log -c nginx.conf").expect(0);
         assertThat(health(programs, port).expect(0).out()).contains("\"health\":\"true\"");
 
         var web = BALANCER + ":" + freePort();
         Files.writeString(
-                home.resolve("prometheus.yml"),
+                stateRoot.resolve("prometheus.yml"),
                 "global: {scrape_interval: 2s}\n" + settings("prometheus", port));
         programs.shell(
-                        home,
+                        stateRoot,
                         "prometheus --config.file prometheus.yml --storage.tsdb.path tsdb --web.listen-address %s & echo $! >>pids"
                                 .formatted(web))
                 .expect(0);
         var query = "curl -sS --noproxy '*' 'http://%s/api/v1/query?query=sum(up)'".formatted(web);
         await().atMost(DEADLINE)
                 .pollInterval(Duration.ofSeconds(1))
-                .untilAsserted(
-                        () -> assertThat(programs.shell(home, query).out()).contains(",\"3\"]"));
+                .untilAsserted(() ->
+                        assertThat(programs.shell(stateRoot, query).out()).contains(",\"3\"]"));
     }
 
     private String settings(String format, int port) {
@@ -159,7 +159,7 @@ class ClientsIT {
     /// Asks for etcd's health through a load balancer, by the extra DNS name.
     private CommandRun health(DebianPrograms programs, int port) throws Exception {
         return programs.shell(
-                quorate.home(),
+                quorate.stateRoot(),
                 "curl -sS -m 20 --retry 5 --retry-all-errors --noproxy '*' --cacert tls/ca.pem --cert tls/client.pem --resolve etcd.example.com:%1$d:%2$s https://etcd.example.com:%1$d/health"
                         .formatted(port, BALANCER));
     }

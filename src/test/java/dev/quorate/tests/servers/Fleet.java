@@ -152,7 +152,7 @@ public final class Fleet {
 
     /// Writes a spec to a new file, and returns the argument for `-f`.
     public static String file(Quorate quorate, String spec) throws IOException {
-        Path file = Files.createTempFile(quorate.home(), "spec-", ".yaml");
+        Path file = Files.createTempFile(quorate.stateRoot(), "spec-", ".yaml");
         return Files.writeString(file, spec).toString();
     }
 

@@ -217,7 +217,7 @@ class HostCheckIT {
         quorate.run("cluster", "create", "-f", file)
                 .expectRefusal(6, "h3: ports: 2379 is in use", NO_CHANGE);
 
-        assertThat(quorate.home().resolve("clusters/prod")).doesNotExist();
+        assertThat(quorate.stateRoot().resolve("clusters/prod")).doesNotExist();
         assertThat(fleet.host(1).run("ls -d /var/lib/*etcd").out()).isEmpty();
     }
 

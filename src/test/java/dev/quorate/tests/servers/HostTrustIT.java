@@ -39,7 +39,7 @@ class HostTrustIT {
     @Test
     void recordsKeysOnlyAfterConfirmation() throws Exception {
         var file = Fleet.file(quorate, untrusted(3));
-        var recorded = quorate.home().resolve("known_hosts");
+        var recorded = quorate.stateRoot().resolve("known_hosts");
 
         quorate.run("cluster", "create", "-f", file)
                 .expectRefusal(15, "is not trusted", "next:  quorate host trust -f " + file + "\n");
@@ -69,7 +69,7 @@ class HostTrustIT {
         var file = Fleet.file(quorate, untrusted(3));
         quorate.succeed("host", "trust", "-f", file, "--yes");
         quorate.succeed("cluster", "create", "-f", file);
-        var recorded = quorate.home().resolve("known_hosts");
+        var recorded = quorate.stateRoot().resolve("known_hosts");
         var before = Files.readString(recorded);
         var old = fingerprint(2);
         fleet.host(2).wipe();
@@ -140,7 +140,7 @@ class HostTrustIT {
         try {
             assertThat(WITH_CONFIG.succeedInSubprocess("host", "trust", "-f", file, "--yes").out())
                     .contains(fingerprint(1));
-            assertThat(WITH_CONFIG.home().resolve("known_hosts"))
+            assertThat(WITH_CONFIG.stateRoot().resolve("known_hosts"))
                     .content()
                     .startsWith("[%s]:2222 ".formatted(fleet.host(1).address()));
             WITH_CONFIG.succeedInSubprocess("cluster", "create", "-f", file);

@@ -150,7 +150,7 @@ class HostVarietyIT {
                         .formatted(other.equals(Platform.LINUX_ARM64) ? "aarch64" : "x86_64"));
         try {
             WITH_CACHE.run("cluster", "create", "-f", file).expectRefusal(5, "--platform " + other);
-            assertThat(WITH_CACHE.home().resolve("clusters/prod")).doesNotExist();
+            assertThat(WITH_CACHE.stateRoot().resolve("clusters/prod")).doesNotExist();
             var otherDigest = cache(other);
 
             WITH_CACHE.succeedInSubprocess("cluster", "create", "-f", file);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -99,10 +99,12 @@ class ServerOperationsIT {
     @Test
     void reportsAndRenewsInvalidCertificateThatOnlyTheServerHas() throws Exception {
         fleet.create(quorate, "prod", 1, 1);
-        var home = StateDirectory.open(quorate.home());
+        var stateRoot = ManagerState.open(quorate.stateRoot());
         try (var cluster =
                         Cluster.open(
-                                home, home.cluster("prod").orElseThrow(), InstantSource.system());
+                                stateRoot,
+                                stateRoot.cluster("prod").orElseThrow(),
+                                InstantSource.system());
                 var lock = cluster.lock(Role.OPERATION, "test", "test")) {
             var host = cluster.spec().hosts().getFirst();
             var names = StepExecutor.certificateNames(host);
@@ -226,7 +228,7 @@ class ServerOperationsIT {
 
     @Test
     void refusesChangedHostKeyAndShowsBothFingerprints() throws Exception {
-        var known = Files.copy(fleet.hosts().knownHosts(), quorate.home().resolve("trusted"));
+        var known = Files.copy(fleet.hosts().knownHosts(), quorate.stateRoot().resolve("trusted"));
         var spec =
                 fleet.spec("prod", 1, 1)
                         .replace(fleet.hosts().knownHosts().toString(), known.toString());

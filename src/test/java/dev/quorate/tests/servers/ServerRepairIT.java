@@ -218,7 +218,8 @@ class ServerRepairIT {
     @Tag("full")
     void readsItsOptionsFromTheFileAndEndsItsSshProcessesWhenStopped() throws Exception {
         fleet.create(quorate, "prod", 1, 1, NO_BACKUPS);
-        Files.writeString(quorate.home().resolve("daemon.yaml"), "listen: off\nlogFormat: json\n");
+        Files.writeString(
+                quorate.stateRoot().resolve("daemon.yaml"), "listen: off\nlogFormat: json\n");
         var daemon = quorate.start("daemon", "run");
         assertThat(daemon.awaitCondition(() -> daemon.errors().contains("1/1 member"))).isTrue();
         assertThat(daemon.errors()).startsWith("{");

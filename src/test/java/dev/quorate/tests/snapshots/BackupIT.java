@@ -9,7 +9,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.FaultyProxy;
@@ -66,8 +66,10 @@ class BackupIT {
     @BeforeAll
     static void create() throws Exception {
         quorate("cluster", "create", "dev", "--local", "1", "--etcd-version", VERSION).expect(0);
-        var home = StateDirectory.open(root.resolve("home"));
-        cluster = Cluster.open(home, home.cluster("dev").orElseThrow(), InstantSource.system());
+        var stateRoot = ManagerState.open(root.resolve("home"));
+        cluster =
+                Cluster.open(
+                        stateRoot, stateRoot.cluster("dev").orElseThrow(), InstantSource.system());
         var host = cluster.spec().hosts().getFirst();
         endpoint = new Endpoint(host.address(), host.clientPort());
         server = S3Server.shared();
@@ -86,14 +88,14 @@ class BackupIT {
         return quorate(root.resolve("home"), arguments);
     }
 
-    private static Result quorate(Path home, String... arguments) {
+    private static Result quorate(Path stateRoot, String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
         var environment =
                 new Environment(
                         Map.of(
                                 "QUORATE_HOME",
-                                home.toString(),
+                                stateRoot.toString(),
                                 "QUORATE_ETCD_BIN",
                                 EtcdTestBinaries.of(VERSION).directory().toString()),
                         false,

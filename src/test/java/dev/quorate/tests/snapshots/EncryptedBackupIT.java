@@ -169,7 +169,7 @@ class EncryptedBackupIT {
                 .formatted(
                         Ports.free(),
                         Ports.free(),
-                        quorate.home().resolve("data").resolve("encrypted").resolve("local-1"),
+                        quorate.stateRoot().resolve("data").resolve("encrypted").resolve("local-1"),
                         recipient);
     }
 

@@ -110,7 +110,7 @@ class KilledBackupIT {
         private final List<String> options;
         private final List<String> completed = new ArrayList<>();
         private final Random random = new Random(SEED);
-        private final InProcessCli inProcess = new InProcessCli(QUORATE.home());
+        private final InProcessCli inProcess = new InProcessCli(QUORATE.stateRoot());
 
         Scenario(StoreTree tree, List<String> options) {
             this.tree = tree;

@@ -49,7 +49,7 @@ class LargeDatabaseIT {
 
     @BeforeAll
     static void fill() throws Exception {
-        var file = Files.writeString(QUORATE.home().resolve("large.yaml"), spec());
+        var file = Files.writeString(QUORATE.stateRoot().resolve("large.yaml"), spec());
         QUORATE.succeed("cluster", "create", "large", "-f", file.toString());
         var cluster = QUORATE.cluster("large", "3.6.16");
         write(cluster);
@@ -70,7 +70,7 @@ class LargeDatabaseIT {
                 .formatted(
                         Ports.free(),
                         Ports.free(),
-                        QUORATE.home().resolve("data").resolve("large").resolve("local-1"));
+                        QUORATE.stateRoot().resolve("data").resolve("large").resolve("local-1"));
     }
 
     /// Writes incompressible values.
@@ -94,13 +94,14 @@ class LargeDatabaseIT {
 
     @Test
     void backsUpToDirectoryWithSmallHeap() throws Exception {
-        var store = Files.createDirectory(QUORATE.home().resolve("large-store"));
+        var store = Files.createDirectory(QUORATE.stateRoot().resolve("large-store"));
         backUp(List.of("--store", store.toUri().toString()));
     }
 
     @Test
     void backsUpToS3WithSmallHeap() throws Exception {
-        try (var server = S3Server.start(Files.createDirectory(QUORATE.home().resolve("s3")))) {
+        try (var server =
+                S3Server.start(Files.createDirectory(QUORATE.stateRoot().resolve("s3")))) {
             server.createBucket("large");
             backUp(
                     List.of(
@@ -117,11 +118,11 @@ class LargeDatabaseIT {
     /// The restore rebuilds the file, whose offsets do not fit in a 32-bit integer.
     @Test
     void restoresToFileThatEtcdutlAccepts() throws Exception {
-        var home = QUORATE.home();
-        var store = List.of("--store", home.resolve("returning").toUri().toString());
-        Files.createDirectory(home.resolve("returning"));
+        var stateRoot = QUORATE.stateRoot();
+        var store = List.of("--store", stateRoot.resolve("returning").toUri().toString());
+        Files.createDirectory(stateRoot.resolve("returning"));
         timed("file", with(store, "backup", "now", "-c", "large"));
-        var file = home.resolve("returned.db");
+        var file = stateRoot.resolve("returned.db");
 
         var restored =
                 timed(
@@ -142,7 +143,7 @@ class LargeDatabaseIT {
         assertThat(restored.err()).contains("Heap Max Capacity: 256M");
         assertThat(Files.size(file)).isGreaterThan(DATABASE_BYTES);
         assertThat(restored.json().path("verification").path("keys").asLong()).isEqualTo(VALUES);
-        var data = home.resolve("returned");
+        var data = stateRoot.resolve("returned");
         var etcdutl = EtcdTestBinaries.of("3.6.16").directory().resolve("etcdutl");
         var tool =
                 new ProcessBuilder(
@@ -153,9 +154,9 @@ class LargeDatabaseIT {
                                 "--data-dir",
                                 data.toString())
                         .redirectErrorStream(true)
-                        .redirectOutput(home.resolve("etcdutl.log").toFile())
+                        .redirectOutput(stateRoot.resolve("etcdutl.log").toFile())
                         .start();
-        assertThat(tool.waitFor()).as(home.resolve("etcdutl.log").toString()).isZero();
+        assertThat(tool.waitFor()).as(stateRoot.resolve("etcdutl.log").toString()).isZero();
         try (var served = SnapshotFile.open(data.resolve("member/snap/db"))) {
             assertThat(served.verify(TrailerRule.OPTIONAL))
                     .isInstanceOfSatisfying(

@@ -65,18 +65,18 @@ class SnapshotFileIT {
     /// Runs a `snapshot` command, and checks that it leaves no state directory and no temporary
     /// file.
     private CommandRun snapshot(String... arguments) throws IOException {
-        var home = directory.resolve("home");
+        var stateRoot = directory.resolve("home");
         var temporary = Files.createDirectories(directory.resolve("tmp"));
         var all = new String[arguments.length + 1];
         all[0] = "snapshot";
         System.arraycopy(arguments, 0, all, 1, arguments.length);
         var run =
                 new InProcessCli(
-                                home,
+                                stateRoot,
                                 InstantSource.system(),
                                 Map.of("TMPDIR", temporary.toString()))
                         .run(all);
-        assertThat(home).doesNotExist();
+        assertThat(stateRoot).doesNotExist();
         assertThat(temporary).isEmptyDirectory();
         return run;
     }
@@ -250,7 +250,7 @@ class SnapshotFileIT {
 
         assertThat(run.err()).contains(NO_CHECKSUM, "etcd " + version.substring(0, 3));
         assertThat(Path.of(file)).hasBinaryContent(before);
-        assertThat(quorate.home().resolve("scratch")).isEmptyDirectory();
+        assertThat(quorate.stateRoot().resolve("scratch")).isEmptyDirectory();
         try (var member =
                 PlainMember.restore(
                         EtcdTestBinaries.of(version), directory.resolve("member"), restored)) {
@@ -273,8 +273,8 @@ class SnapshotFileIT {
         quorate.run("restore", "run", "--from-file", file, "-c", "prod", "--to-file", "out.db")
                 .expectRefusal(2, "cannot be used with -c");
 
-        assertThat(quorate.home().resolve("clusters")).doesNotExist();
-        assertThat(quorate.home().resolve("scratch")).isEmptyDirectory();
+        assertThat(quorate.stateRoot().resolve("clusters")).doesNotExist();
+        assertThat(quorate.stateRoot().resolve("scratch")).isEmptyDirectory();
     }
 
     @Test

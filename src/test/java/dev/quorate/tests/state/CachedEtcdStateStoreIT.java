@@ -80,7 +80,7 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                             InstantSource.system());
             try {
                 var store =
-                        app.stateDirectory("etcd+http://" + String.join(",", addresses) + "/q")
+                        app.managerState("etcd+http://" + String.join(",", addresses) + "/q")
                                 .stateStore();
                 store.cache();
                 var lock = locks(store).take(Role.LEADER, "daemon", "root");
@@ -132,7 +132,7 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                             InstantSource.system());
             try {
                 var store =
-                        app.stateDirectory("etcd+http://" + small.member(1).endpoint() + "/q")
+                        app.managerState("etcd+http://" + small.member(1).endpoint() + "/q")
                                 .stateStore();
 
                 store.write(RECORD, new byte[600_000], Durability.DEFERRED);

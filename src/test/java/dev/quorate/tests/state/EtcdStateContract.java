@@ -55,7 +55,7 @@ abstract class EtcdStateContract extends StateStoreContract {
         var variables = new HashMap<>(state.variables(prefix));
         variables.put("QUORATE_HOME", directory.resolve(manager).toString());
         managers.add(new AppContext(variables, InstantSource.system()));
-        return managers.getLast().stateDirectory().stateStore();
+        return managers.getLast().managerState().stateStore();
     }
 
     @Test

@@ -7,7 +7,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore.Durability;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.InProcessCli;
 
 import org.junit.jupiter.api.Tag;
@@ -168,8 +168,8 @@ class EtcdStateStoreIT extends EtcdStateContract {
 
     @Test
     void refusesDirectoryWithItsOwnClusters() throws IOException {
-        var home = StateDirectory.open(directory.resolve("b"));
-        write(home.stateStore(), home.newCluster("prod").key("record.json"), "{}");
+        var stateRoot = ManagerState.open(directory.resolve("b"));
+        write(stateRoot.stateStore(), stateRoot.newCluster("prod").key("record.json"), "{}");
 
         assertRefused("QUORATE_STATE", state.url(prefix), 2, "has its own clusters");
     }

@@ -96,7 +96,7 @@ class SharedDaemonsIT {
         try (var receiver = new Receiver();
                 var writer = RecordingWriter.to(etcd.endpoints(), etcd.credentials())) {
             Files.writeString(
-                    second.home().resolve("daemon.yaml"),
+                    second.stateRoot().resolve("daemon.yaml"),
                     "heartbeat: {url: '%s'}\n".formatted(receiver.url("/idle")));
             var standby = start(second);
             await(
@@ -262,7 +262,8 @@ class SharedDaemonsIT {
         var broken = start(second);
         awaitLog(broken, "%s has no clusters".formatted(state.url("quorate")));
         Files.createFile(
-                Files.createDirectories(second.home().resolve("clusters/prod")).resolve("spool"));
+                Files.createDirectories(second.stateRoot().resolve("clusters/prod"))
+                        .resolve("spool"));
         var prod = new AdoptedCluster(first, etcd, directory);
         awaitLog(broken, "ArchiveFailing");
         try (var writer = RecordingWriter.to(etcd.endpoints(), etcd.credentials())) {
@@ -379,7 +380,7 @@ class SharedDaemonsIT {
         var cluster = createOnServers();
         var past = InstantSource.offset(InstantSource.system(), Duration.ofDays(-3));
         for (var clock : List.of(past, past, InstantSource.system())) {
-            new InProcessCli(first.home(), clock, state.variables())
+            new InProcessCli(first.stateRoot(), clock, state.variables())
                     .succeed("backup", "now", "-c", "prod");
         }
         var snapshots = storedSnapshots();
@@ -388,7 +389,7 @@ class SharedDaemonsIT {
         var members = etcdctl.run(endpoint, "", "member", "list");
         try (var writer = RecordingWriter.to(cluster)) {
             var app = context();
-            var prod = app.stateDirectory().clusterDirectory("prod");
+            var prod = app.managerState().clusterDirectory("prod");
             // An older cluster has missed its daily pruning. The lock defers it until the outage.
             var record = (ObjectNode) JsonFormat.mapper().valueToTree(prod.record());
             prod.write(
@@ -450,7 +451,7 @@ class SharedDaemonsIT {
         first.succeed("state", "migrate", "--to", "file://" + repair, "--yes");
         var keys = repair.resolve("clusters/prod/pki");
         Files.move(keys, repair.resolve("pki.old"));
-        try (var saved = Files.list(first.home().resolve("quarantine"))) {
+        try (var saved = Files.list(first.stateRoot().resolve("quarantine"))) {
             Files.move(saved.findAny().orElseThrow().resolve("clusters/prod/pki"), keys);
         }
         new InProcessCli(repair, InstantSource.system(), state.credentials())
@@ -469,7 +470,7 @@ class SharedDaemonsIT {
     private void addOperations(int count) throws IOException {
         var app = context();
         try {
-            var journal = app.stateDirectory().clusterDirectory("prod").journal();
+            var journal = app.managerState().clusterDirectory("prod").journal();
             for (var i = 0; i < count; i++) {
                 var now = Instant.now();
                 journal.beginUnplanned("keys", "ops", "restore keys", 0, now).close("done", now);
@@ -574,7 +575,7 @@ class SharedDaemonsIT {
 
     private static void notify(Quorate manager, String url) throws IOException {
         Files.writeString(
-                manager.home().resolve("daemon.yaml"),
+                manager.stateRoot().resolve("daemon.yaml"),
                 "notifications:\n  - webhook: {url: '%s'}\n".formatted(url));
     }
 

@@ -11,7 +11,7 @@ import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Ports;
@@ -106,7 +106,7 @@ class SharedStateCommandsIT {
                         recipient,
                         "--yes");
         assertThat(adopted.err()).contains("every manager must mount");
-        var spec = Files.readString(a.home().resolve("clusters/prod/cluster.yaml"));
+        var spec = Files.readString(a.stateRoot().resolve("clusters/prod/cluster.yaml"));
         var changed =
                 Files.writeString(
                         directory.resolve("prod.yaml"),
@@ -118,7 +118,7 @@ class SharedStateCommandsIT {
                                                         "age-keygen -o recovery 2>/dev/null;"
                                                                 + " age-keygen -y recovery"))));
         a.succeed("cluster", "apply", "-c", "prod", "-f", changed.toString(), "--yes");
-        Files.move(a.home(), directory.resolve("lost"));
+        Files.move(a.stateRoot(), directory.resolve("lost"));
 
         etcd.etcdctl("put", "key", "changed");
         b.succeed("backup", "now", "-c", "prod");
@@ -171,7 +171,7 @@ class SharedStateCommandsIT {
 
         b.succeed("cluster", "forget", "prod", "--yes");
         a.succeed("backup", "list", "-c", "prod");
-        assertThat(a.home().resolve("clusters/prod/password")).doesNotExist();
+        assertThat(a.stateRoot().resolve("clusters/prod/password")).doesNotExist();
     }
 
     /// Follows the runbook from the escrow to a new shared state.
@@ -201,7 +201,7 @@ class SharedStateCommandsIT {
         var key = "/replay/data/clusters/prod/cluster.yaml";
         var unencrypted = state.get(key);
         var spec =
-                Files.readString(a.home().resolve("clusters/prod/cluster.yaml"))
+                Files.readString(a.stateRoot().resolve("clusters/prod/cluster.yaml"))
                         .replace(
                                 "  backup:\n",
                                 "  backup:\n    encryption: {recipients: [%s]}\n"
@@ -264,7 +264,7 @@ class SharedStateCommandsIT {
         adopt.addAll(state.etcd().adoptFlags());
         b.succeed(adopt.toArray(String[]::new));
         var spec =
-                Files.readString(b.home().resolve("clusters/own/cluster.yaml"))
+                Files.readString(b.stateRoot().resolve("clusters/own/cluster.yaml"))
                         .replaceFirst(" *installation: .*\n", "")
                         .replace(
                                 "  external:\n",
@@ -274,7 +274,7 @@ class SharedStateCommandsIT {
         // `cluster apply` would connect to the node.
         var app = context("b", "itself");
         try {
-            app.stateDirectory()
+            app.managerState()
                     .clusterDirectory("own")
                     .write(new SpecReader(directory).readStored("", spec).orThrow());
         } finally {
@@ -294,7 +294,7 @@ class SharedStateCommandsIT {
                 .succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
         var a = context("a", "spool");
         try {
-            a.stateDirectory()
+            a.managerState()
                     .clusterDirectory("prod")
                     .record("archiver.json", ArchiverHeartbeat.class)
                     .write(
@@ -333,7 +333,7 @@ class SharedStateCommandsIT {
                         .orThrow();
         var registry =
                 new ClusterRegistry(
-                        StateDirectory.open(files.home()),
+                        ManagerState.open(files.stateRoot()),
                         InstantSource.system(),
                         new SecureRandom());
         X509Certificate ca;
@@ -375,8 +375,8 @@ class SharedStateCommandsIT {
         var a = context("a", "unverified");
         var b = context("b", "unverified");
         try {
-            var own = a.stateDirectory().newCluster("prod");
-            var other = b.stateDirectory().clusterDirectory("prod");
+            var own = a.managerState().newCluster("prod");
+            var other = b.managerState().clusterDirectory("prod");
 
             own.announceSnapshot("prod-1", true);
             assertThat(other.awaitsVerification("prod-1")).isTrue();
@@ -416,20 +416,20 @@ class SharedStateCommandsIT {
         var files = machine("a", state.credentials());
         files.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
         files.succeed("state", "migrate", "--to", state.url("reuse"), "--yes");
-        var key = files.home().resolve("clusters/prod/pki/signer/key.pem");
+        var key = files.stateRoot().resolve("clusters/prod/pki/signer/key.pem");
         assertThat(key).exists();
         var b = context("b", "reuse");
         var a = context("a", "reuse");
         try {
-            var here = a.stateDirectory();
+            var here = a.managerState();
             here.retireForeignSpool(here.clusterDirectory("prod"));
             Files.createFile(
                     Files.createDirectories(SpoolState.directory(here.clusterDirectory("prod")))
                             .resolve("1.qlog.zst"));
             var other = machine("b", state.variables("reuse"));
             other.succeed("cluster", "forget", "prod", "--yes");
-            var uid = b.stateDirectory().clusterDirectory("prod").record().uid();
-            b.stateDirectory().retire("prod", uid);
+            var uid = b.managerState().clusterDirectory("prod").record().uid();
+            b.managerState().retire("prod", uid);
 
             var _ = here.newCluster("prod").pki();
             assertThat(key).doesNotExist();
@@ -459,7 +459,7 @@ class SharedStateCommandsIT {
         var files = machine("a", state.credentials());
         var shared = machine("b", state.variables("moved"));
         files.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
-        var locks = StateDirectory.open(files.home()).clusterDirectory("prod").locks();
+        var locks = ManagerState.open(files.stateRoot()).clusterDirectory("prod").locks();
         try (var lock = locks.take(Role.OPERATION, "cluster apply", "alice")) {
             lock.raiseAbove(100);
             assertThat(files.run("state", "migrate", "--to", url, "--yes").err())
@@ -485,14 +485,15 @@ class SharedStateCommandsIT {
         // An interruption before the last write leaves the target marked as incomplete.
         var target = context("b", "moved");
         try {
-            var values = target.stateDirectory().stateStore();
+            var values = target.managerState().stateStore();
             StateStoreContract.write(
                     values,
                     "instance.json",
                     StateStoreContract.read(values, "instance.json")
                             .replace(
                                     "{",
-                                    "{\"arrivingFrom\": \"file://%s\",".formatted(files.home())));
+                                    "{\"arrivingFrom\": \"file://%s\","
+                                            .formatted(files.stateRoot())));
         } finally {
             target.close();
         }
@@ -527,10 +528,10 @@ class SharedStateCommandsIT {
                 .contains("already has other state");
 
         machine("a", state.variables("moved"))
-                .succeed("state", "migrate", "--to", "file://" + files.home(), "--yes");
+                .succeed("state", "migrate", "--to", "file://" + files.stateRoot(), "--yes");
 
         assertThat(shared.run("cluster", "list").expect(6).err())
-                .contains("QUORATE_HOME=" + files.home());
+                .contains("QUORATE_HOME=" + files.stateRoot());
         files.succeed("backup", "now", "-c", "prod");
         files.succeed("backup", "now", "-c", "second");
         files.succeed("state", "migrate", "--to", url, "--yes");

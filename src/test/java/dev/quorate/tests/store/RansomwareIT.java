@@ -100,7 +100,7 @@ class RansomwareIT {
                                 .formatted(
                                         Ports.free(),
                                         Ports.free(),
-                                        quorate.home().resolve("data/prod/a"),
+                                        quorate.stateRoot().resolve("data/prod/a"),
                                         HOOK_SECRET,
                                         BUCKET,
                                         server.endpoint(),

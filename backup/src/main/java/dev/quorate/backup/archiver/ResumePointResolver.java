@@ -54,7 +54,7 @@ final class ResumePointResolver {
     private final ArchiverSetup setup;
     private final Spool spool;
     private final ArchiverProgress progress;
-    private final SpoolRecovery recovery;
+    private final LeftoverSegments recovery;
     private final PendingBaseSnapshot pendingSnapshot;
     private final Deadline skipUnreadable = Deadline.after(UNREAD_MAX);
 
@@ -65,7 +65,7 @@ final class ResumePointResolver {
         this.setup = setup;
         this.spool = spool;
         this.progress = progress;
-        this.recovery = new SpoolRecovery(spool, setup.key().verifyingKey());
+        this.recovery = new LeftoverSegments(spool, setup.key().verifyingKey());
         this.pendingSnapshot = new PendingBaseSnapshot(setup.state());
     }
 

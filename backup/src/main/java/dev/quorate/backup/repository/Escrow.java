@@ -25,7 +25,7 @@ import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.ByteArrayInputStream;
@@ -122,7 +122,7 @@ public final class Escrow {
     /// Returns the connection of each server, by the name of its keys in the archive.
     public static Map<String, SshConnection> connections(
             StoredClusterState state, ClusterSpec spec) {
-        var root = state.store().files(StateDirectory.KNOWN_HOSTS).resolveSibling("");
+        var root = state.store().files(ManagerState.KNOWN_HOSTS).resolveSibling("");
         var connections = new TreeMap<String, SshConnection>();
         for (var host : spec.accessibleHosts()) {
             if (!host.local()) {

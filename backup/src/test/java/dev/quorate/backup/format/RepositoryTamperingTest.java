@@ -30,7 +30,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -381,11 +381,12 @@ class RepositoryTamperingTest {
     /// Only the recovery recipients can decrypt the escrow, and they may need it much later.
     @Test
     void reportsEscrowThatThisManagerDidNotUpload() throws Exception {
-        var home = StateDirectory.open(root.resolve("home")).newCluster("prod");
+        var stateRoot = ManagerState.open(root.resolve("home")).newCluster("prod");
         var known =
-                LocalState.of(home, new HighWatermark(Optional.of(newest.id()), Optional.empty()));
-        ClusterPki.createSigner(home.pki());
-        home.write(
+                LocalState.of(
+                        stateRoot, new HighWatermark(Optional.of(newest.id()), Optional.empty()));
+        ClusterPki.createSigner(stateRoot.pki());
+        stateRoot.write(
                 new ClusterRecord(
                         ClusterRecord.FORMAT,
                         "prod",
@@ -406,7 +407,7 @@ class RepositoryTamperingTest {
                                         ExternalSpec.Installation.OTHER),
                                 SpecReader.defaults().policies())
                         .withEscrow(AgeTestKeys.RECIPIENTS.texts());
-        assertThat(stored.backups.escrow().update(home, spec, true, Instant.EPOCH)).isEmpty();
+        assertThat(stored.backups.escrow().update(stateRoot, spec, true, Instant.EPOCH)).isEmpty();
         assertThat(stored.verify(known).ok()).isTrue();
 
         replace(root.resolve("store/prod/escrow.age"), new byte[] {1});

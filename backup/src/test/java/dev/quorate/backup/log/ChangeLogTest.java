@@ -21,7 +21,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -156,17 +156,17 @@ class ChangeLogTest {
     @Test
     void doesNotCacheInStateDirectoryOfNewerVersion() throws Exception {
         put(START, 10);
-        var home = StateDirectory.open(root.resolve("home")).newCluster("test");
+        var stateRoot = ManagerState.open(root.resolve("home")).newCluster("test");
         var identity = root.resolve("home/instance.json");
         var own = Files.readString(identity);
         Files.writeString(identity, "{\"format\": 2, \"managerUid\": \"x\"}");
 
-        assertThat(log.cachedIn(home).catalog().segments()).hasSize(1);
-        assertThat(home.directory()).isEmptyDirectory();
+        assertThat(log.cachedIn(stateRoot).catalog().segments()).hasSize(1);
+        assertThat(stateRoot.directory()).isEmptyDirectory();
 
         Files.writeString(identity, own);
-        assertThat(log.cachedIn(home).catalog().segments()).hasSize(1);
-        assertThat(home.directory().resolve("records/segments")).exists();
+        assertThat(log.cachedIn(stateRoot).catalog().segments()).hasSize(1);
+        assertThat(stateRoot.directory().resolve("records/segments")).exists();
     }
 
     @Test

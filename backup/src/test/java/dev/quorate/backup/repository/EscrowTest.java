@@ -13,7 +13,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
@@ -53,7 +53,7 @@ class EscrowTest {
     private Escrow escrow;
     private Path object;
     private ClusterSpec spec;
-    private StoredClusterState home;
+    private StoredClusterState stateRoot;
     private SigningKey key;
 
     @BeforeEach
@@ -67,11 +67,11 @@ class EscrowTest {
                         .readStored("spec", SPEC)
                         .orThrow()
                         .withEscrow(AgeTestKeys.RECIPIENTS.texts());
-        home = StateDirectory.open(root.resolve("home")).newCluster("prod");
+        stateRoot = ManagerState.open(root.resolve("home")).newCluster("prod");
         var validity = new ClusterPki.Validity(Duration.ofDays(9), Duration.ofDays(9));
-        key = ClusterPki.create(home.pki(), "prod", validity, Instant.now()).signer();
-        home.write(spec);
-        home.write(record(Instant.EPOCH));
+        key = ClusterPki.create(stateRoot.pki(), "prod", validity, Instant.now()).signer();
+        stateRoot.write(spec);
+        stateRoot.write(record(Instant.EPOCH));
     }
 
     private static ClusterRecord record(Instant created) {
@@ -92,8 +92,8 @@ class EscrowTest {
 
     @Test
     void recoveryRecipientsCanUnpackEscrowWithTar() throws Exception {
-        Files.writeString(home.scratch().resolve("large.db"), "not this");
-        assertThat(update(home)).isEmpty();
+        Files.writeString(stateRoot.scratch().resolve("large.db"), "not this");
+        assertThat(update(stateRoot)).isEmpty();
 
         assertThat(Files.readString(object, StandardCharsets.ISO_8859_1))
                 .startsWith("age-encryption.org/v1")
@@ -101,7 +101,7 @@ class EscrowTest {
         var unpacked = unpack();
         for (var file : List.of("cluster.yaml", "record.json", "pki/peer-ca/current/key.pem")) {
             assertThat(unpacked.resolve(file))
-                    .hasSameBinaryContentAs(home.directory().resolve(file));
+                    .hasSameBinaryContentAs(stateRoot.directory().resolve(file));
         }
         assertThat(unpacked.resolve("pki/peer-ca/current")).isSymbolicLink();
         assertThat(unpacked.resolve("scratch")).doesNotExist();
@@ -109,15 +109,15 @@ class EscrowTest {
 
     @Test
     void uploadsOnlyIfEssentialStateOrStoredObjectChanged() throws Exception {
-        assertThat(Escrow.outdated(home, spec)).isTrue();
+        assertThat(Escrow.outdated(stateRoot, spec)).isTrue();
         assertThat(uploads()).isTrue();
-        Files.writeString(home.directory().resolve("records/indexes.json"), "{}");
-        Files.writeString(home.pki().resolve(".key.pem.1.partial"), "half of it");
-        assertThat(Escrow.outdated(home, spec)).isFalse();
+        Files.writeString(stateRoot.directory().resolve("records/indexes.json"), "{}");
+        Files.writeString(stateRoot.pki().resolve(".key.pem.1.partial"), "half of it");
+        assertThat(Escrow.outdated(stateRoot, spec)).isFalse();
         assertThat(uploads()).isFalse();
 
-        home.openPki().issueClient("app", Duration.ofDays(1), Instant.now());
-        assertThat(Escrow.outdated(home, spec)).isTrue();
+        stateRoot.openPki().issueClient("app", Duration.ofDays(1), Instant.now());
+        assertThat(Escrow.outdated(stateRoot, spec)).isTrue();
         assertThat(uploads()).isTrue();
         Files.delete(object);
         Files.writeString(object, "replaced outside Quorate");
@@ -128,21 +128,21 @@ class EscrowTest {
 
     @Test
     void uploadToAnotherStoreLeavesEscrowOutdated() throws Exception {
-        assertThat(escrow.update(home, spec, false, Instant.now())).isEmpty();
+        assertThat(escrow.update(stateRoot, spec, false, Instant.now())).isEmpty();
 
         assertThat(object).exists();
-        assertThat(Escrow.outdated(home, spec)).isTrue();
+        assertThat(Escrow.outdated(stateRoot, spec)).isTrue();
     }
 
     /// Members would treat a new state directory as a foreign manager.
     @Test
     void recoveredStateKeepsManagerIdentity() throws Exception {
-        var known = StateDirectory.open(root.resolve("home")).managerUid();
-        update(home);
+        var known = ManagerState.open(root.resolve("home")).managerUid();
+        update(stateRoot);
 
         var found = recover();
 
-        var next = StateDirectory.open(root.resolve("next"));
+        var next = ManagerState.open(root.resolve("next"));
         assertThat(next.managerUid(found)).isEqualTo(known).isNotEqualTo(next.managerUid());
         assertThat(Escrow.outdated(found, spec)).isFalse();
         found.write(spec.requireManaged().withMembers(3));
@@ -152,13 +152,14 @@ class EscrowTest {
 
     @Test
     void olderStateDoesNotOverwriteNewerEscrow() throws Exception {
-        update(home);
+        update(stateRoot);
         var recovered = recover();
         recovered.openPki().issueClient("app", Duration.ofDays(1), Instant.now());
         assertThat(update(recovered)).isEmpty();
         var newer = Files.readAllBytes(object);
 
-        assertThat(update(home).orElseThrow()).contains("newer escrow", "delete prod/escrow.json");
+        assertThat(update(stateRoot).orElseThrow())
+                .contains("newer escrow", "delete prod/escrow.json");
         assertThat(object).hasBinaryContent(newer);
 
         Files.delete(root.resolve("store/prod/escrow.json"));
@@ -167,22 +168,22 @@ class EscrowTest {
 
     @Test
     void clusterRestoredUnderItsNameReplacesEscrowOfItsPredecessor() throws Exception {
-        update(home);
+        update(stateRoot);
         var successor = recover();
         Files.delete(successor.directory().resolve("records/escrow.json"));
         successor.write(record(Instant.EPOCH.plusSeconds(1)));
 
         assertThat(update(successor)).isEmpty();
-        assertThat(update(home).orElseThrow()).contains("newer escrow");
+        assertThat(update(stateRoot).orElseThrow()).contains("newer escrow");
     }
 
     @Test
     void doesNotOverwriteLastCopyOfCaKey() throws Exception {
-        update(home);
+        update(stateRoot);
         var whole = Files.readAllBytes(object);
-        Files.delete(home.pki().resolve("peer-ca/current/key.pem"));
+        Files.delete(stateRoot.pki().resolve("peer-ca/current/key.pem"));
 
-        assertThat(update(home).orElseThrow()).contains("key.pem");
+        assertThat(update(stateRoot).orElseThrow()).contains("key.pem");
         assertThat(object).hasBinaryContent(whole);
         // An incomplete escrow is better than none.
         Files.delete(object);
@@ -200,7 +201,7 @@ class EscrowTest {
                 "ln -sfn other pki/peer-ca/current"
             })
     void rejectsChangedContent(String change) throws Exception {
-        update(home);
+        update(stateRoot);
         var unpacked = unpack();
         var pack = "find * ! -type d | tar cf ../changed.tar -T -";
         shell(unpacked, pack);
@@ -224,7 +225,7 @@ class EscrowTest {
                 "truncate -s 1G a; tar cSf ../bad.tar a"
             })
     void rejectsUnsafeEntries(String script) throws Exception {
-        update(home);
+        update(stateRoot);
         shell(Files.createDirectory(root.resolve("bad")), script);
         encrypt(Files.readAllBytes(root.resolve("bad.tar")));
 
@@ -233,9 +234,9 @@ class EscrowTest {
 
     @Test
     void rejectsOtherSignerOtherClusterAndCorruption() throws Exception {
-        update(home);
+        update(stateRoot);
         var whole = Files.readAllBytes(object);
-        var archive = EscrowArchive.of(home);
+        var archive = EscrowArchive.of(stateRoot);
 
         encrypt(archive.pack("prod", 9, Instant.now(), SigningKey.create()));
         expectRefusal(ErrorCode.SIGNER_NOT_KNOWN, "--trust");
@@ -263,7 +264,7 @@ class EscrowTest {
     /// Detects an upload by comparing bytes, because encryption is randomized.
     private boolean uploads() throws Exception {
         var before = Files.exists(object) ? Files.readAllBytes(object) : new byte[0];
-        assertThat(update(home)).isEmpty();
+        assertThat(update(stateRoot)).isEmpty();
         return !Arrays.equals(before, Files.readAllBytes(object));
     }
 
@@ -272,7 +273,7 @@ class EscrowTest {
     }
 
     private StoredClusterState recover() throws IOException {
-        var state = StateDirectory.open(root.resolve("next")).newCluster("prod");
+        var state = ManagerState.open(root.resolve("next")).newCluster("prod");
         var opened = open();
         opened.signed().archive().install(state, () -> {});
         opened.recordIn(state, spec, true);

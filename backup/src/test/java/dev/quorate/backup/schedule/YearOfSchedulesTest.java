@@ -23,7 +23,7 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,7 +76,7 @@ class YearOfSchedulesTest {
 
     /// Runs successive daemons that share only their files on disk.
     private final class World {
-        private final StateDirectory home;
+        private final ManagerState stateRoot;
         private final JobType kind;
         private final List<Outage> daemons;
         private final Outage store;
@@ -92,13 +92,13 @@ class YearOfSchedulesTest {
                 Outage store,
                 Outage quorum)
                 throws IOException {
-            this.home = StateDirectory.open(directory);
+            this.stateRoot = ManagerState.open(directory);
             this.kind = kind;
             this.now = begin;
             this.daemons = daemons;
             this.store = store;
             this.quorum = quorum;
-            new ClusterRegistry(home, () -> now, new Random(1))
+            new ClusterRegistry(stateRoot, () -> now, new Random(1))
                     .prepare(spec(cron), "", Optional.empty())
                     .close();
         }
@@ -109,12 +109,13 @@ class YearOfSchedulesTest {
                 now = outage.to();
             }
             live(end);
-            return new ScheduleRecords(home.cluster("c").orElseThrow()).runs();
+            return new ScheduleRecords(stateRoot.cluster("c").orElseThrow()).runs();
         }
 
         private void live(Instant until) throws Exception {
             killedAt = until;
-            try (var cluster = Cluster.open(home, home.cluster("c").orElseThrow(), () -> now)) {
+            try (var cluster =
+                    Cluster.open(stateRoot, stateRoot.cluster("c").orElseThrow(), () -> now)) {
                 var records = new ScheduleRecords(cluster.state());
                 var runner = new ScheduleRunner(cluster, kind, this::work, "daemon", () -> now);
                 while (now.isBefore(until)) {
@@ -253,11 +254,11 @@ class YearOfSchedulesTest {
 
     /// Opens a cluster with nightly snapshots; the first is due by the second day.
     private Cluster opened(Instant now) throws IOException {
-        var home = StateDirectory.open(directory);
-        new ClusterRegistry(home, () -> START, new Random(1))
+        var stateRoot = ManagerState.open(directory);
+        new ClusterRegistry(stateRoot, () -> START, new Random(1))
                 .prepare(spec("30 2 * * *"), "", Optional.empty())
                 .close();
-        return Cluster.open(home, home.cluster("c").orElseThrow(), () -> now);
+        return Cluster.open(stateRoot, stateRoot.cluster("c").orElseThrow(), () -> now);
     }
 
     /// Covers noon to noon around both daylight saving changes, with no daemon in between.

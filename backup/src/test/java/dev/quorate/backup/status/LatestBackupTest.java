@@ -40,16 +40,16 @@ class LatestBackupTest {
 
     private LatestBackup take(StoreAddress store, long revision, String... suspicions)
             throws IOException {
-        var home = new StoredClusterState(directory);
+        var stateRoot = new StoredClusterState(directory);
         var figures = new SnapshotStats(START.plusSeconds(revision), revision, 100);
         LatestBackup.write(
-                home,
+                stateRoot,
                 DataLossHeuristicsTest.manifest(figures, List.of(suspicions)),
                 Optional.empty(),
                 Duration.ofSeconds(1),
                 store,
-                home.name() + "/x");
-        return LatestBackup.read(home).orElseThrow();
+                stateRoot.name() + "/x");
+        return LatestBackup.read(stateRoot).orElseThrow();
     }
 
     @Test
@@ -76,17 +76,17 @@ class LatestBackupTest {
     /// rollback of the usual store.
     @Test
     void tracksLastBackupPerStore() throws Exception {
-        var home = new StoredClusterState(directory);
+        var stateRoot = new StoredClusterState(directory);
         var other = new StoreAddress.Directory(directory.resolve("other"));
         take(10);
         take(20, "keys are gone");
         take(other, 30);
         take(other, 40);
 
-        assertThat(LatestBackup.in(home, STORE)).get().returns(20L, LatestBackup::revision);
-        assertThat(LatestBackup.in(home, other)).get().returns(40L, LatestBackup::revision);
+        assertThat(LatestBackup.in(stateRoot, STORE)).get().returns(20L, LatestBackup::revision);
+        assertThat(LatestBackup.in(stateRoot, other)).get().returns(40L, LatestBackup::revision);
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> LatestBackup.requireFolder(home, STORE))
+                .isThrownBy(() -> LatestBackup.requireFolder(stateRoot, STORE))
                 .withMessageContaining("the disk is not mounted");
         assertThat(take(50).elsewhere()).singleElement().returns(40L, LatestBackup::revision);
     }

@@ -16,7 +16,7 @@ import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
 import org.jspecify.annotations.Nullable;
@@ -44,7 +44,7 @@ public final class AppContext {
     private final InstantSource clock;
     private final FileSystem files;
     private final SharedStates shared = new SharedStates();
-    private volatile @Nullable StateDirectory opened;
+    private volatile @Nullable ManagerState opened;
 
     /// @param variables the environment variables of the process
     public AppContext(Map<String, String> variables, InstantSource clock) {
@@ -83,20 +83,20 @@ public final class AppContext {
     }
 
     /// Returns the state that `$QUORATE_STATE` names, or else the state in [#stateRoot].
-    public StateDirectory stateDirectory() throws IOException {
+    public ManagerState managerState() throws IOException {
         var url = variables.getOrDefault(EtcdStateSettings.URL, "");
-        var directory = url.isEmpty() ? StateDirectory.open(stateRoot()) : stateDirectory(url);
+        var directory = url.isEmpty() ? ManagerState.open(stateRoot()) : managerState(url);
         opened = directory.requireCurrent();
         return directory;
     }
 
-    /// Returns the state if [#stateDirectory()] has opened it.
-    public Optional<StateDirectory> openedState() {
+    /// Returns the state if [#managerState()] has opened it.
+    public Optional<ManagerState> openedState() {
         return Optional.ofNullable(opened);
     }
 
     /// Returns the state at an `etcd://` URL. The connection stays open until [#close].
-    public StateDirectory stateDirectory(String url) throws IOException {
+    public ManagerState managerState(String url) throws IOException {
         return shared.open(url, variables, stateRoot());
     }
 
@@ -110,7 +110,7 @@ public final class AppContext {
     public Path sshRoot() {
         if (!variables.getOrDefault(EtcdStateSettings.URL, "").isEmpty()) {
             try {
-                var _ = stateDirectory().stateStore().files(StateDirectory.KNOWN_HOSTS);
+                var _ = managerState().stateStore().files(ManagerState.KNOWN_HOSTS);
             } catch (IOException unreadable) {
                 throw new UncheckedIOException(unreadable);
             }
@@ -120,13 +120,13 @@ public final class AppContext {
 
     public ClusterRegistry clusters() throws IOException {
         Tls.prepare();
-        return new ClusterRegistry(stateDirectory(), clock, new SecureRandom());
+        return new ClusterRegistry(managerState(), clock, new SecureRandom());
     }
 
     /// Refuses a spec that is unsafe in shared state, and warns about a doubtful one.
     public <S extends ClusterSpec> S checkSharing(S spec, ProgressListener progress)
             throws IOException {
-        var check = stateDirectory().sharing();
+        var check = managerState().sharing();
         check.requireSafe(spec);
         check.warning(spec).ifPresent(progress::warning);
         return spec;
@@ -167,7 +167,7 @@ public final class AppContext {
         if (named != null) {
             return clusters().open(named);
         }
-        var state = stateDirectory();
+        var state = managerState();
         var names = new ArrayList<String>();
         for (var name : state.clusters()) {
             if (state.cluster(name).orElseThrow().record().state() != State.DESTROYED) {

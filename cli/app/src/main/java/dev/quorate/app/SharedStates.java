@@ -7,7 +7,7 @@ import dev.quorate.backup.encryption.DecryptionException;
 import dev.quorate.manager.state.ManagerIdentity;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 import dev.quorate.manager.state.etcd.EtcdStateStore;
 import dev.quorate.manager.state.etcd.StateCipher;
@@ -23,9 +23,9 @@ import java.util.function.UnaryOperator;
 
 /// The connections of one command to state stores in etcd, by URL.
 final class SharedStates {
-    private final Map<String, StateDirectory> open = new HashMap<>();
+    private final Map<String, ManagerState> open = new HashMap<>();
 
-    synchronized StateDirectory open(String url, Map<String, String> variables, Path root)
+    synchronized ManagerState open(String url, Map<String, String> variables, Path root)
             throws IOException {
         var state = open.get(url);
         if (state == null) {
@@ -33,7 +33,7 @@ final class SharedStates {
             var store =
                     EtcdStateStore.open(settings, AgeCipher.of(settings.url(), variables), root);
             try {
-                state = new StateDirectory(root, store);
+                state = new ManagerState(root, store);
                 requireNoOtherState(root, store);
             } catch (IOException | RuntimeException failed) {
                 store.close();
@@ -47,7 +47,7 @@ final class SharedStates {
     /// Refuses a directory that manages its own clusters. The copies of shared files would replace
     /// the spec and keys of a cluster with the same name.
     private static void requireNoOtherState(Path root, StateStore store) throws IOException {
-        var local = StateDirectory.open(root);
+        var local = ManagerState.open(root);
         if (!local.clusters().isEmpty()
                 && !managerUid(local.stateStore()).equals(managerUid(store))) {
             throw EtcdStateSettings.invalid(

@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.ManagerIdentity;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StateMigration;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
@@ -35,7 +35,7 @@ public record StateService(AppContext app) {
         // Each connection starts without local copies, so that its files come from etcd.
         var scratch =
                 Files.createTempDirectory(
-                        StateDirectory.open(app.stateRoot()).scratch(), "migration");
+                        ManagerState.open(app.stateRoot()).scratch(), "migration");
         try {
             var source = open(from, scratch.resolve("source"), connections);
             var migration =
@@ -47,7 +47,7 @@ public record StateService(AppContext app) {
                         () -> open(to, scratch.resolve("check"), connections).stateStore(),
                         caller.user());
                 if (from.startsWith(FILE)) {
-                    StateMigration.replaceWithCopies(app.stateDirectory(to));
+                    StateMigration.replaceWithCopies(app.managerState(to));
                 }
             }
             return new Migration(from, to, source.clusters(), change, warnings);
@@ -86,10 +86,10 @@ public record StateService(AppContext app) {
                 "use --to etcd://HOST:PORT/PREFIX, or set QUORATE_STATE and use --to file:///DIR");
     }
 
-    private StateDirectory open(String url, Path copies, List<SharedStates> connections)
+    private ManagerState open(String url, Path copies, List<SharedStates> connections)
             throws IOException {
         if (url.startsWith(FILE)) {
-            return StateDirectory.open(Path.of(url.substring(FILE.length())));
+            return ManagerState.open(Path.of(url.substring(FILE.length())));
         }
         connections.add(new SharedStates());
         return connections.getLast().open(url, app.variables(), copies);

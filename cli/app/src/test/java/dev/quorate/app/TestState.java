@@ -13,16 +13,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /// A state directory for a test, with its own etcd cache beside it.
-public record TestState(Path home) {
+public record TestState(Path stateRoot) {
     public Map<String, String> variables() {
         return Map.of(
-                "QUORATE_HOME", home.toString(),
-                "QUORATE_CACHE", home.resolveSibling("cache").toString(),
+                "QUORATE_HOME", stateRoot.toString(),
+                "QUORATE_CACHE", stateRoot.resolveSibling("cache").toString(),
                 "PATH", System.getenv("PATH"));
     }
 
     public AppContext app() {
-        return new AppContext(variables(), InstantSource.system(), home.getFileSystem());
+        return new AppContext(variables(), InstantSource.system(), stateRoot.getFileSystem());
     }
 
     /// Registers a single-member cluster without starting it.
@@ -31,10 +31,10 @@ public record TestState(Path home) {
     }
 
     public void register(String name, InstantSource clock) throws IOException {
-        var app = new AppContext(variables(), clock, home.getFileSystem());
+        var app = new AppContext(variables(), clock, stateRoot.getFileSystem());
         var spec =
-                new LocalClusterSpec(FreePorts.of(home), Set.of())
-                        .create(name, 1, EtcdVersion.DEFAULT, home.resolve("data"));
+                new LocalClusterSpec(FreePorts.of(stateRoot), Set.of())
+                        .create(name, 1, EtcdVersion.DEFAULT, stateRoot.resolve("data"));
         try (var cluster = app.clusters().prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));
         }

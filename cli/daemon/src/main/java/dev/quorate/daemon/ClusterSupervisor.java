@@ -3,8 +3,8 @@ package dev.quorate.daemon;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.AutomationService;
-import dev.quorate.app.automation.ClusterLocks;
-import dev.quorate.app.automation.ClusterLocks.Assignment;
+import dev.quorate.app.automation.ClusterAssignment;
+import dev.quorate.app.automation.ClusterAssignment.Assignment;
 import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.jobs.Jobs;
@@ -17,7 +17,7 @@ import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.StateStamp;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
@@ -57,7 +57,7 @@ final class ClusterSupervisor implements AutoCloseable {
     /// started all at once, their probes would time out and raise false alerts.
     private static final int STARTING_MAX = 8;
 
-    private final StateDirectory directory;
+    private final ManagerState directory;
     private final DaemonLock lock;
     private final ClusterReconciler.Binaries binaries;
     private final Metrics metrics;
@@ -75,7 +75,7 @@ final class ClusterSupervisor implements AutoCloseable {
     private final Map<String, String> problems = new HashMap<>();
 
     /// Empty unless the state is shared. Otherwise, the daemon lock covers all clusters.
-    private final Optional<ClusterLocks> shared;
+    private final Optional<ClusterAssignment> shared;
 
     private final OtherClusters others;
 
@@ -111,7 +111,7 @@ final class ClusterSupervisor implements AutoCloseable {
     }
 
     ClusterSupervisor(
-            StateDirectory directory,
+            ManagerState directory,
             DaemonLock lock,
             DaemonConfig config,
             ClusterReconciler.Binaries binaries,
@@ -127,7 +127,8 @@ final class ClusterSupervisor implements AutoCloseable {
         var probes = new RemoteProbes(directory, clock);
         this.shared =
                 directory.stateStore().shared()
-                        ? Optional.of(new ClusterLocks(directory, probes, MonotonicClock.SYSTEM))
+                        ? Optional.of(
+                                new ClusterAssignment(directory, probes, MonotonicClock.SYSTEM))
                         : Optional.empty();
         shared.ifPresent(_ -> metrics.remote(probes));
         this.automation = new AutomationService(directory, DaemonWatch::new, jobs, clock);
@@ -208,7 +209,7 @@ final class ClusterSupervisor implements AutoCloseable {
         backups.update();
     }
 
-    private void prepare(ClusterLocks locks, List<String> names) throws InterruptedException {
+    private void prepare(ClusterAssignment locks, List<String> names) throws InterruptedException {
         var outage = directory.stateStore().problem();
         if (outage.isPresent() && !outageLogged) {
             LOG.warn("{}", Conditions.stateUnavailable(outage.get()).message());
@@ -234,7 +235,7 @@ final class ClusterSupervisor implements AutoCloseable {
     /// Takes or releases a cluster of a shared state.
     ///
     /// @return whether this daemon runs the cluster's workers
-    private boolean assign(ClusterLocks locks, String name)
+    private boolean assign(ClusterAssignment locks, String name)
             throws IOException, InterruptedException {
         if (releasing.containsKey(name)) {
             return false;
@@ -259,7 +260,7 @@ final class ClusterSupervisor implements AutoCloseable {
     }
 
     /// Releases a cluster in the background, so that a slow step delays no takeover.
-    private void release(ClusterLocks locks, String name) {
+    private void release(ClusterAssignment locks, String name) {
         LOG.atInfo().addKeyValue("cluster", name).log("no longer monitoring the cluster");
         locks.beginRelease(name);
         stamps.remove(name);

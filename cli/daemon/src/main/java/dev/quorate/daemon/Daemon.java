@@ -10,7 +10,7 @@ import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +35,7 @@ public final class Daemon {
     private static final Duration STANDBY_LISTEN_DELAY = Duration.ofSeconds(3);
     private static final Duration CLUSTER_POLL_INTERVAL = Duration.ofMillis(500);
 
-    private final StateDirectory directory;
+    private final ManagerState directory;
     private final DaemonConfig config;
     private final ClusterReconciler.Binaries binaries;
     private final Jobs jobs;
@@ -50,7 +50,7 @@ public final class Daemon {
     private String lastProblem = "";
 
     public Daemon(
-            StateDirectory directory,
+            ManagerState directory,
             ClusterReconciler.Binaries binaries,
             Jobs jobs,
             Metrics metrics,

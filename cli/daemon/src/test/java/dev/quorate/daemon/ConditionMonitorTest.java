@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -29,7 +29,7 @@ class ConditionMonitorTest {
 
     @BeforeEach
     void createState(@TempDir Path directory) throws IOException {
-        state = StateDirectory.open(directory.resolve("home")).newCluster("dev");
+        state = ManagerState.open(directory.resolve("home")).newCluster("dev");
     }
 
     private ConditionMonitor monitor() throws IOException {

@@ -9,7 +9,7 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,7 +35,7 @@ import java.util.concurrent.Callable;
 class DaemonTest {
     @Test
     void becomesActiveOnceTheStateDirectoryIsWritable(@TempDir Path directory) throws Exception {
-        var state = StateDirectory.open(directory);
+        var state = ManagerState.open(directory);
         var inTheWay = Files.createFile(directory.resolve("daemon"));
         var daemon = daemon(state);
         var running = Thread.ofPlatform().name("daemon").start(() -> run(daemon));
@@ -50,7 +50,7 @@ class DaemonTest {
 
     @Test
     void rotatesMemberLogs(@TempDir Path directory) throws Exception {
-        var state = StateDirectory.open(directory.resolve("state"));
+        var state = ManagerState.open(directory.resolve("state"));
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
@@ -80,7 +80,7 @@ class DaemonTest {
         }
     }
 
-    static Daemon daemon(StateDirectory state) {
+    static Daemon daemon(ManagerState state) {
         return new Daemon(
                 state,
                 version -> {

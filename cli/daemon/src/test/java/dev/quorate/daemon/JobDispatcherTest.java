@@ -10,7 +10,7 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -37,28 +37,29 @@ import java.util.concurrent.atomic.AtomicLong;
 class JobDispatcherTest {
     @TempDir Path directory;
 
-    private StateDirectory home;
+    private ManagerState stateRoot;
     private StoredClusterState cluster;
 
     /// Creates a cluster with hourly snapshots, none of which has been taken yet.
     @BeforeEach
     void oneClusterSinceYesterday() throws IOException {
-        home = StateDirectory.open(directory.resolve("home"));
+        stateRoot = ManagerState.open(directory.resolve("home"));
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
         var yesterday = InstantSource.fixed(Instant.now().minus(Duration.ofDays(1)));
-        new ClusterRegistry(home, yesterday, new SecureRandom())
+        new ClusterRegistry(stateRoot, yesterday, new SecureRandom())
                 .prepare(spec, "", Optional.empty())
                 .close();
-        cluster = home.cluster("dev").orElseThrow();
+        cluster = stateRoot.cluster("dev").orElseThrow();
         cluster.write(cluster.record().in(State.ACTIVE));
     }
 
     private JobDispatcher dispatcher(Job snapshot, InstantSource clock) {
-        var jobs = new Jobs(home, clock, Map.of(JobType.SNAPSHOT, snapshot));
+        var jobs = new Jobs(stateRoot, clock, Map.of(JobType.SNAPSHOT, snapshot));
         return new JobDispatcher(
-                new AutomationService(home, _ -> new LostClusterTest.ActiveDaemon(), jobs, clock));
+                new AutomationService(
+                        stateRoot, _ -> new LostClusterTest.ActiveDaemon(), jobs, clock));
     }
 
     /// No schedule file changes, so only a retry can pick up the schedule.

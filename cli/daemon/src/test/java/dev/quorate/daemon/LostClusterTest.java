@@ -23,7 +23,7 @@ import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,13 +51,13 @@ class LostClusterTest {
     private static final InstantSource CLOCK = InstantSource.system();
 
     @TempDir private Path root;
-    private StateDirectory home;
+    private ManagerState stateRoot;
     private Cluster cluster;
     private LocalSegment waiting;
 
     @BeforeEach
     void archiveThreeChanges() throws Exception {
-        home = StateDirectory.open(root.resolve("home"));
+        stateRoot = ManagerState.open(root.resolve("home"));
         cluster = prepare();
         waiting = archive(LogPosition.start(LINEAGE, 1));
         assertThat(SpoolState.of(cluster.state()).segments()).isEqualTo(1);
@@ -80,7 +80,8 @@ class LostClusterTest {
 
     private ArchiveLoop archiveLoop(ClusterReconciler.Supervisor watch) {
         return new ArchiveLoop(
-                new AutomationService(home, _ -> watch, new Jobs(home, CLOCK, Map.of()), CLOCK),
+                new AutomationService(
+                        stateRoot, _ -> watch, new Jobs(stateRoot, CLOCK, Map.of()), CLOCK),
                 cluster.state(),
                 ChangeListener.NONE);
     }
@@ -98,7 +99,7 @@ class LostClusterTest {
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, root.resolve("data"));
-        return new ClusterRegistry(home, CLOCK, new SecureRandom())
+        return new ClusterRegistry(stateRoot, CLOCK, new SecureRandom())
                 .prepare(spec, "", Optional.empty());
     }
 
@@ -108,7 +109,7 @@ class LostClusterTest {
 
     private void expectStored() throws Exception {
         DaemonTest.await(() -> SpoolState.of(cluster.state()).segments() == 0);
-        try (var opened = ClusterStore.open(home, cluster)) {
+        try (var opened = ClusterStore.open(stateRoot, cluster)) {
             assertThat(opened.log(cluster).catalog().segments())
                     .extracting(Entry::last)
                     .containsExactly(4L);
@@ -170,7 +171,7 @@ class LostClusterTest {
 
         archiveLoop(new ActiveDaemon()).run();
 
-        try (var opened = ClusterStore.open(home, cluster)) {
+        try (var opened = ClusterStore.open(stateRoot, cluster)) {
             var log = opened.log(cluster).catalog();
             assertThat(log.segments()).extracting(Entry::last).containsExactly(7L);
             assertThat(log.runsMissingStart(_ -> ChainKey.NONE)).isEmpty();
@@ -192,7 +193,7 @@ class LostClusterTest {
         archiveLoop(new ActiveDaemon()).run();
 
         assertThat(SpoolState.of(cluster.state()).segments()).isEqualTo(1);
-        assertThat(home.store().resolve("dev")).doesNotExist();
+        assertThat(stateRoot.store().resolve("dev")).doesNotExist();
     }
 
     private void claimFolder() throws Exception {
@@ -205,7 +206,7 @@ class LostClusterTest {
                         List.of(),
                         Map.of(),
                         Instant.EPOCH);
-        try (var opened = ClusterStore.open(home, cluster)) {
+        try (var opened = ClusterStore.open(stateRoot, cluster)) {
             opened.repository().claim(manifest, cluster.pki().signer());
         }
     }
@@ -214,7 +215,7 @@ class LostClusterTest {
         is(State.DESTROYED);
         cluster.close();
         prepare().close();
-        cluster = Cluster.open(home, home.retired("dev").getFirst(), CLOCK);
+        cluster = Cluster.open(stateRoot, stateRoot.retired("dev").getFirst(), CLOCK);
     }
 
     @Test
@@ -236,7 +237,7 @@ class LostClusterTest {
     }
 
     private void whileADaemonRuns(Expectation expected) throws Exception {
-        var daemon = DaemonTest.daemon(home);
+        var daemon = DaemonTest.daemon(stateRoot);
         var thread = Thread.ofVirtual().start(() -> DaemonTest.run(daemon));
 
         expected.isMet();

@@ -48,7 +48,7 @@ public final class DaemonInstallCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         // A daemon that works must not be replaced by one that exits at once.
-        var config = DaemonConfig.read(app().stateDirectory().root());
+        var config = DaemonConfig.read(app().managerState().root());
         var wanted = server.or(config);
         var _ = server.load(wanted);
         var installer = new DaemonInstaller(app());

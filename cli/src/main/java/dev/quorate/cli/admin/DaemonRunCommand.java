@@ -57,7 +57,7 @@ public final class DaemonRunCommand extends BaseCommand {
         var loaded = server.load(options);
         var identities = loaded.identities();
         var terminal = terminal();
-        var home = app().stateDirectory();
+        var home = app().managerState();
         ClusterReconciler.Binaries binaries = version -> app().binaries(version, terminal);
         var metrics = new Metrics(BuildVersion.read(), app().clock());
         var daemon =

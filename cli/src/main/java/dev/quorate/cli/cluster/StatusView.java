@@ -1,10 +1,10 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.DaemonDecision;
 import dev.quorate.app.status.Incident;
-import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.command.Environment;
@@ -167,7 +167,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                 .orElse("unknown");
     }
 
-    static String backups(ClusterStatus.BackupTarget target, RecoveryStatus recovery) {
+    static String backups(ClusterStatus.BackupTarget target, BackupStatus recovery) {
         var last =
                 recovery.newest()
                         .map(backup ->
@@ -183,7 +183,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                         nextRun(recovery, JobType.SNAPSHOT));
     }
 
-    static String recovery(RecoveryStatus recovery) {
+    static String recovery(BackupStatus recovery) {
         var objective =
                 recovery.spec()
                         .objectives()
@@ -213,7 +213,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         return text + "; " + drill + nextRun(recovery, JobType.DRILL);
     }
 
-    private static String window(RecoveryStatus recovery) {
+    private static String window(BackupStatus recovery) {
         if (recovery.window().isEmpty()) {
             return recovery.newest()
                     .map(backup -> "snapshot at revision " + backup.revision())
@@ -232,7 +232,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     }
 
     /// Announces the next run only if a daemon is there to start it.
-    private static String nextRun(RecoveryStatus recovery, JobType type) {
+    private static String nextRun(BackupStatus recovery, JobType type) {
         return recovery.nextRun(type)
                 .filter(_ -> recovery.daemonRunning())
                 .map(next -> ", next in " + Text.age(Duration.between(recovery.now(), next)))
@@ -241,7 +241,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
 
     /// Describes the archiver, unless it is keeping up or another line already explains its
     /// absence.
-    static Optional<String> archiving(RecoveryStatus recovery) {
+    static Optional<String> archiving(BackupStatus recovery) {
         if (recovery.spec().backup().archive().isEmpty()) {
             return Optional.of("disabled");
         }

@@ -5,7 +5,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.EscrowService;
-import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.cli.option.StoreOptions;
@@ -87,10 +87,9 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
 
     /// Returns the local records of a cluster, which a status command prints before it opens the
     /// backup store.
-    protected final Optional<RecoveryStatus> localRecords(@Nullable String name)
-            throws IOException {
+    protected final Optional<BackupStatus> localRecords(@Nullable String name) throws IOException {
         try (var cluster = app().open(name)) {
-            return Optional.of(RecoveryStatus.of(cluster, app().clock()));
+            return Optional.of(BackupStatus.of(cluster, app().clock()));
         } catch (OperatorException _) {
             // The cluster may exist only in the store. Opening the store reports any other cause.
             return Optional.empty();

@@ -36,7 +36,7 @@ final class DemoDaemon implements AutoCloseable {
         var metrics = new Metrics(BuildVersion.read(), app.clock());
         var daemon =
                 new Daemon(
-                        app.stateDirectory(),
+                        app.managerState(),
                         binaries,
                         new Services(app).jobs(binaries, AgeIdentities.NONE),
                         metrics,

@@ -209,7 +209,7 @@ final class DemoShell implements AutoCloseable {
     }
 
     private void cleanUp() throws IOException {
-        var state = app().stateDirectory();
+        var state = app().managerState();
         for (var name : state.clusters()) {
             var output = execute("cluster destroy %1$s --confirm %1$s".formatted(name));
             if (output.exit() != ExitCode.DONE) {

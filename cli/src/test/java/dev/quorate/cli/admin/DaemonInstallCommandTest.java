@@ -16,10 +16,11 @@ class DaemonInstallCommandTest {
 
     @Test
     void dryRunPrintsOnlyTheUnit() {
-        var home = directory.resolve("home");
+        var stateRoot = directory.resolve("home");
 
         var run =
-                new Shell(home).run("daemon", "install", "--dry-run", "--listen", "127.0.0.1:9000");
+                new Shell(stateRoot)
+                        .run("daemon", "install", "--dry-run", "--listen", "127.0.0.1:9000");
 
         assertThat(run.exit()).isZero();
         assertThat(run.out())
@@ -29,9 +30,9 @@ class DaemonInstallCommandTest {
                         "\nType=notify\n",
                         "\nKillMode=process\n",
                         "\nUser=" + System.getProperty("user.name") + "\n",
-                        "QUORATE_HOME=" + home,
+                        "QUORATE_HOME=" + stateRoot,
                         " daemon run\n");
-        assertThat(home).doesNotExist();
+        assertThat(stateRoot).doesNotExist();
     }
 
     @Test

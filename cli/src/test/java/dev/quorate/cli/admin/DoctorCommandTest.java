@@ -36,7 +36,7 @@ class DoctorCommandTest {
                         "ports",
                         "open files",
                         "programs");
-        assertThat(shell.home()).doesNotExist();
+        assertThat(shell.stateRoot()).doesNotExist();
         try (var left = Files.list(directory)) {
             assertThat(left.filter(file -> file.getFileName().toString().contains("doctor")))
                     .isEmpty();
@@ -45,20 +45,20 @@ class DoctorCommandTest {
 
     @Test
     void suggestsChmodForWorldReadableStateDirectory() throws IOException {
-        var home = Files.createDirectory(directory.resolve("home"));
-        Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
+        var stateRoot = Files.createDirectory(directory.resolve("home"));
+        Files.setPosixFilePermissions(stateRoot, PosixFilePermissions.fromString("rwxr-xr-x"));
 
-        var result = new Shell(home).run("doctor", "-o", "json");
+        var result = new Shell(stateRoot).run("doctor", "-o", "json");
 
         assertThat(result.exit()).isIn(3, 4);
-        assertThat(result.out()).contains("chmod 700 " + home);
+        assertThat(result.out()).contains("chmod 700 " + stateRoot);
     }
 
     @Test
     void failsWhenStateDirectoryIsAFile() throws IOException {
-        var home = Files.writeString(directory.resolve("home"), "");
+        var stateRoot = Files.writeString(directory.resolve("home"), "");
 
-        var result = new Shell(home).run("doctor", "-o", "json");
+        var result = new Shell(stateRoot).run("doctor", "-o", "json");
 
         assertThat(result.exit()).isEqualTo(4);
         assertThat(result.out()).contains("not a directory", "\"verdict\" : \"FAILED\"");

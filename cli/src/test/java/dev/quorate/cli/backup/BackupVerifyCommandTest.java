@@ -30,7 +30,7 @@ class BackupVerifyCommandTest {
         var start = LogPosition.start(new LineageId("00000000000000c1-aa"), 1);
         var app = shell.environment().app();
         try (var cluster = app.clusters().open("dev");
-                var opened = ClusterStore.open(app.stateDirectory(), cluster);
+                var opened = ClusterStore.open(app.managerState(), cluster);
                 var tail = ActiveSegment.open(directory.resolve("tail"), start)) {
             tail.begin(2);
             tail.event(false, new byte[] {1});

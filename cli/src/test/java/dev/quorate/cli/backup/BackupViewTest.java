@@ -54,7 +54,7 @@ class BackupViewTest {
                         true);
         var app = new Shell(directory.resolve("home")).environment().app();
         try (var cluster = app.clusters().open("dev");
-                var scope = BackupScope.openConfigured(app.stateDirectory(), cluster)) {
+                var scope = BackupScope.openConfigured(app.managerState(), cluster)) {
             var info = BackupInfo.of(backup, scope);
 
             assertThat(BackupView.lines(info))

@@ -25,14 +25,15 @@ class ClusterDestroyCommandTest {
         var release = EtcdCommandsTest.release(directory, version).toString();
         assertThat(shell.run("etcd", "install", version, "--from", release).exit()).isZero();
         shell.register("dev");
-        var home = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
-        home.write(home.record().in(State.BOOTSTRAPPING));
-        var partial = Files.createDirectories(shell.home().resolve("data/.dev-1.restoring/member"));
+        var stateRoot = shell.environment().app().managerState().cluster("dev").orElseThrow();
+        stateRoot.write(stateRoot.record().in(State.BOOTSTRAPPING));
+        var partial =
+                Files.createDirectories(shell.stateRoot().resolve("data/.dev-1.restoring/member"));
 
         var destroyed = shell.run("cluster", "destroy", "dev", "--confirm", "dev");
 
         assertThat(destroyed.exit()).as(destroyed.err()).isZero();
         assertThat(partial.getParent()).doesNotExist();
-        assertThat(home.record().state()).isEqualTo(State.DESTROYED);
+        assertThat(stateRoot.record().state()).isEqualTo(State.DESTROYED);
     }
 }

@@ -70,7 +70,7 @@ class ClusterStatusCommandTest {
             var spec = cluster.managedSpec();
             var hosts = new ArrayList<>(spec.hosts());
             var ports =
-                    FreePorts.of(shell.home())
+                    FreePorts.of(shell.stateRoot())
                             .choose(count, LocalClusterSpec.portsOf(List.of(spec)));
             for (int i = 0; i < count; i++) {
                 var host = hosts.get(2 - i);
@@ -134,7 +134,10 @@ class ClusterStatusCommandTest {
             var spec = cluster.state().specFile();
             Files.writeString(spec, Files.readString(spec) + "  objectives: {rpo: 1h}\n");
         }
-        shell = new Shell(shell.home(), InstantSource.offset(shell.clock(), Duration.ofHours(2)));
+        shell =
+                new Shell(
+                        shell.stateRoot(),
+                        InstantSource.offset(shell.clock(), Duration.ofHours(2)));
 
         var status = expectVerdict(verdict, exitCode, conditionType);
 
@@ -224,7 +227,7 @@ class ClusterStatusCommandTest {
                 .containsExactly("type", "severity", "subject", "message", "since", "remedy");
         assertThat(status.path("mode").asString()).isEqualTo("managed");
         assertThat(status.path("backup").path("store").asString())
-                .isEqualTo("file://" + shell.home().resolve("store"));
+                .isEqualTo("file://" + shell.stateRoot().resolve("store"));
         assertThat(
                         status.path("members")
                                 .valueStream()

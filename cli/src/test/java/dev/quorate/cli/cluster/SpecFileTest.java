@@ -86,10 +86,12 @@ class SpecFileTest {
         try (var cluster = app.open("dev")) {
             var grown =
                     new LocalClusterSpec(
-                                    FreePorts.of(shell.home()),
+                                    FreePorts.of(shell.stateRoot()),
                                     LocalClusterSpec.portsOf(List.of(cluster.spec())))
                             .withMoreLocalHosts(
-                                    cluster.managedSpec(), hosts - 1, shell.home().resolve("data"));
+                                    cluster.managedSpec(),
+                                    hosts - 1,
+                                    shell.stateRoot().resolve("data"));
             var all = new ArrayList<>(grown.hosts());
             if (hosts > members) {
                 all.add(all.removeLast().asDraining());

@@ -42,7 +42,7 @@ class CertsCommandsTest {
     }
 
     private Shell later(Duration duration) {
-        return new Shell(shell.home(), InstantSource.offset(InstantSource.system(), duration));
+        return new Shell(shell.stateRoot(), InstantSource.offset(InstantSource.system(), duration));
     }
 
     @Test

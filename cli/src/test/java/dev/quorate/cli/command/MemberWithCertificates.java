@@ -27,11 +27,11 @@ import java.util.Set;
 public record MemberWithCertificates(Shell shell, HostSpec host, MemberFiles files) {
     public static final String MEMBER = "dev-1";
 
-    public static MemberWithCertificates in(Path home) throws IOException {
-        var shell = new Shell(home);
+    public static MemberWithCertificates in(Path stateRoot) throws IOException {
+        var shell = new Shell(stateRoot);
         var spec =
-                new LocalClusterSpec(FreePorts.of(shell.home()), Set.of())
-                        .create("dev", 1, EtcdVersion.DEFAULT, shell.home().resolve("data"));
+                new LocalClusterSpec(FreePorts.of(shell.stateRoot()), Set.of())
+                        .create("dev", 1, EtcdVersion.DEFAULT, shell.stateRoot().resolve("data"));
         var host = spec.hosts().getFirst();
         var app = shell.environment().app();
         try (var cluster = app.clusters().prepare(spec, "", Optional.empty())) {
@@ -43,7 +43,7 @@ public record MemberWithCertificates(Shell shell, HostSpec host, MemberFiles fil
                                     StepExecutor.certificateNames(host),
                                     spec.tls().leafValidity(),
                                     Instant.now());
-            cluster.hosts().writeRecord(host, identity(cluster, app.stateDirectory().managerUid()));
+            cluster.hosts().writeRecord(host, identity(cluster, app.managerState().managerUid()));
             return new MemberWithCertificates(shell, host, files);
         }
     }

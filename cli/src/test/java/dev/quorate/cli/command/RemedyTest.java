@@ -49,8 +49,8 @@ class RemedyTest {
     }
 
     private void become(State state) throws IOException {
-        var home = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
-        home.write(home.record().in(state));
+        var stateRoot = shell.environment().app().managerState().cluster("dev").orElseThrow();
+        stateRoot.write(stateRoot.record().in(state));
     }
 
     @Test
@@ -271,7 +271,7 @@ class RemedyTest {
             clusters.prepare(before.managedSpec(), "dev/00000000000000c1-aa@7", Optional.empty())
                     .close();
         }
-        var unproven = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        var unproven = shell.environment().app().managerState().cluster("dev").orElseThrow();
         if (served) {
             var now = Instant.now();
             var intent = new Intent.Restore("dev-1", List.of());
@@ -308,9 +308,9 @@ class RemedyTest {
     @Test
     void unreadableClusterDoesNotHideOthers() throws IOException {
         shell.register("broken");
-        Files.writeString(shell.home().resolve("clusters/broken/cluster.yaml"), "colour: red");
+        Files.writeString(shell.stateRoot().resolve("clusters/broken/cluster.yaml"), "colour: red");
         shell.register("gone");
-        DurableFiles.deleteTree(shell.home().resolve("clusters/gone/pki"));
+        DurableFiles.deleteTree(shell.stateRoot().resolve("clusters/gone/pki"));
 
         var list = shell.run("cluster", "list");
 
@@ -333,7 +333,7 @@ class RemedyTest {
         }
         shell.register("broken");
         Files.writeString(
-                Files.createDirectories(shell.home().resolve("clusters/broken/journal"))
+                Files.createDirectories(shell.stateRoot().resolve("clusters/broken/journal"))
                         .resolve("20260101T000000.000Z-converge.jsonl"),
                 "torn\n");
 
@@ -353,8 +353,9 @@ class RemedyTest {
 
     @Test
     void daemonStatusShowsOtherClustersWhenOneIsUnreadable() throws IOException {
-        var home = shell.environment().app().stateDirectory();
-        home.cluster("dev")
+        var stateRoot = shell.environment().app().managerState();
+        stateRoot
+                .cluster("dev")
                 .orElseThrow()
                 .write(
                         ReconcileStatus.of(
@@ -365,7 +366,7 @@ class RemedyTest {
                                 Instant.EPOCH,
                                 Optional.empty()));
         shell.register("broken");
-        Files.writeString(shell.home().resolve("clusters/broken/record.json"), "torn");
+        Files.writeString(shell.stateRoot().resolve("clusters/broken/record.json"), "torn");
 
         var status = shell.run("daemon", "status");
 
@@ -417,7 +418,7 @@ class RemedyTest {
         assertThat(plan.err())
                 .contains(
                         "copy these hosts unchanged from "
-                                + shell.home().resolve("clusters/dev/cluster.yaml"),
+                                + shell.stateRoot().resolve("clusters/dev/cluster.yaml"),
                         "add another host with a new name")
                 .doesNotContain("member remove");
     }
@@ -474,7 +475,7 @@ class RemedyTest {
     @Test
     void lostQuorumReportsRestorableRevision() throws IOException {
         var unknown = shell.run("cluster", "plan", "dev");
-        var records = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        var records = shell.environment().app().managerState().cluster("dev").orElseThrow();
         Files.writeString(
                 Files.createDirectories(records.directory().resolve("records"))
                         .resolve("last-backup.json"),
@@ -505,9 +506,9 @@ class RemedyTest {
                 "restore run -c dev --latest --to-file x.db --yes"
             })
     void unmountedStoreIsNotReportedAsEmpty(String line) throws IOException {
-        var home = shell.environment().app().stateDirectory();
+        var stateRoot = shell.environment().app().managerState();
         Files.writeString(
-                Files.createDirectories(home.root().resolve("clusters/dev/records"))
+                Files.createDirectories(stateRoot.root().resolve("clusters/dev/records"))
                         .resolve("last-backup.json"),
                 """
                 {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
@@ -516,13 +517,14 @@ class RemedyTest {
                  "compactRevision": -1, "tookMillis": 0, "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """
-                        .formatted(home.store()));
+                        .formatted(stateRoot.store()));
 
         var run = shell.run(line.split(" "));
 
         assertThat(run.exit()).isEqualTo(Failure.STORE_UNREACHABLE.exitCode());
         assertThat(run.err())
-                .contains("the disk is not mounted", "mkdir -m 700 -p " + home.store() + "/dev");
+                .contains(
+                        "the disk is not mounted", "mkdir -m 700 -p " + stateRoot.store() + "/dev");
     }
 
     /// Without the option, the suggested command would use the cluster's configured store.

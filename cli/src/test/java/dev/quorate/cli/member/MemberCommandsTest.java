@@ -199,9 +199,9 @@ class MemberCommandsTest {
 
             write(
                     new LocalClusterSpec(
-                                    FreePorts.of(shell.home()),
+                                    FreePorts.of(shell.stateRoot()),
                                     LocalClusterSpec.portsOf(List.of(before)))
-                            .withMoreLocalHosts(before, 1, shell.home().resolve("data")));
+                            .withMoreLocalHosts(before, 1, shell.stateRoot().resolve("data")));
             var second = shell.run(line.split(" "));
             assertThat(second.err()).contains("on local-2 as a learner").doesNotContain("local-3");
         }
@@ -212,7 +212,7 @@ class MemberCommandsTest {
         DurableFiles.deleteTree(host.localDataDir());
         Files.writeString(host.localDataDir(), "");
         var closed =
-                FreePorts.of(shell.home())
+                FreePorts.of(shell.stateRoot())
                         .choose(1, LocalClusterSpec.portsOf(List.of(spec())))
                         .getFirst();
         return new HostSpec(
@@ -245,10 +245,10 @@ class MemberCommandsTest {
     void doesNotPlaceNewMemberOnFailedDisk() throws IOException {
         try (var _ = serve(3)) {
             var before = spec();
-            var data = shell.home().resolve("data");
+            var data = shell.stateRoot().resolve("data");
             write(
                     new LocalClusterSpec(
-                                    FreePorts.of(shell.home()),
+                                    FreePorts.of(shell.stateRoot()),
                                     LocalClusterSpec.portsOf(List.of(before)))
                             .withMoreLocalHosts(before, 1, data));
             Files.writeString(data.resolve("local-4"), "");

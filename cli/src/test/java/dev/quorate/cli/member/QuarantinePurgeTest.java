@@ -57,7 +57,7 @@ class QuarantinePurgeTest {
     void purgeAfterADayAcceptsEitherConfirmation(String confirmation) {
         var tomorrow = InstantSource.offset(InstantSource.system(), Duration.ofDays(1));
 
-        assertThat(purge(new Shell(shell.home(), tomorrow), confirmation).exit()).isZero();
+        assertThat(purge(new Shell(shell.stateRoot(), tomorrow), confirmation).exit()).isZero();
         assertThat(quarantined).doesNotExist();
     }
 }

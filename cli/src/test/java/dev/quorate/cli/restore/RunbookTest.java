@@ -60,9 +60,9 @@ class RunbookTest {
             var spec = cluster.managedSpec();
             cluster.write(
                     new LocalClusterSpec(
-                                    FreePorts.of(shell.home()),
+                                    FreePorts.of(shell.stateRoot()),
                                     LocalClusterSpec.portsOf(List.of(spec)))
-                            .withMoreLocalHosts(spec, 1, shell.home().resolve("data"))
+                            .withMoreLocalHosts(spec, 1, shell.stateRoot().resolve("data"))
                             .withMembers(2));
         }
 

@@ -22,10 +22,10 @@ class ObjectivesTest {
     private Shell.Result statusAfterADrill(String problem, int tookMillis) throws IOException {
         var shell = new Shell(directory.resolve("home"));
         try (var _ = TrainingCluster.serve(shell.environment(), 1)) {
-            var log = shell.home().resolve("data/local-1/member/wal");
+            var log = shell.stateRoot().resolve("data/local-1/member/wal");
             Files.createFile(
                     Files.createDirectories(log).resolve("0000000000000000-0000000000000000.wal"));
-            var cluster = shell.home().resolve("clusters").resolve(NAME);
+            var cluster = shell.stateRoot().resolve("clusters").resolve(NAME);
             var spec = cluster.resolve("cluster.yaml");
             Files.writeString(spec, Files.readString(spec) + "  objectives: {rto: 10s}\n");
             Files.writeString(

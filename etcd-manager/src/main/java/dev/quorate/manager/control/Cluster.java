@@ -34,7 +34,7 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -49,7 +49,7 @@ import java.util.Optional;
 public final class Cluster implements AutoCloseable {
     private static final int PROBES_MAX = 64;
 
-    private final StateDirectory stateDirectory;
+    private final ManagerState managerState;
     private final StoredClusterState state;
     private final ClusterPki pki;
     private final Etcd etcd;
@@ -65,14 +65,14 @@ public final class Cluster implements AutoCloseable {
     public record ClusterPorts(Etcd etcd, Host hosts, FanOut fanOut, Clock clock) {}
 
     private Cluster(
-            StateDirectory stateDirectory,
+            ManagerState managerState,
             StoredClusterState state,
             ClusterPki pki,
             Hosts hosts,
             ClusterPorts ports,
             Optional<ExternalSpec> external) {
         this.external = external;
-        this.stateDirectory = stateDirectory;
+        this.managerState = managerState;
         this.state = state;
         this.pki = pki;
         this.etcd = ports.etcd();
@@ -85,14 +85,14 @@ public final class Cluster implements AutoCloseable {
                         new ClusterContext.Subject() {
                             @Override
                             public ClusterSpec spec() throws IOException {
-                                var spec = readSpec(stateDirectory, state, external.isPresent());
+                                var spec = readSpec(managerState, state, external.isPresent());
                                 state.refreshFiles(spec);
                                 return spec;
                             }
 
                             @Override
                             public String managerUid() throws IOException {
-                                return stateDirectory.managerUid(state);
+                                return managerState.managerUid(state);
                             }
 
                             @Override
@@ -103,7 +103,7 @@ public final class Cluster implements AutoCloseable {
                                                 new EndpointsHook(
                                                         command,
                                                         state,
-                                                        stateDirectory.root(),
+                                                        managerState.root(),
                                                         clock));
                             }
                         },
@@ -118,8 +118,7 @@ public final class Cluster implements AutoCloseable {
     /// Refuses a spec file that was edited to change the mode, so that Quorate never takes over an
     /// external cluster.
     private static ClusterSpec readSpec(
-            StateDirectory directory, StoredClusterState state, boolean external)
-            throws IOException {
+            ManagerState directory, StoredClusterState state, boolean external) throws IOException {
         var spec = directory.spec(state);
         if (spec.external().isPresent() != external) {
             throw ErrorCode.SPEC_NOT_APPLICABLE.error(
@@ -141,21 +140,21 @@ public final class Cluster implements AutoCloseable {
 
     /// Opens a cluster without contacting its members.
     public static Cluster open(
-            StateDirectory stateDirectory, StoredClusterState state, InstantSource clock)
+            ManagerState managerState, StoredClusterState state, InstantSource clock)
             throws IOException {
         var pki = state.openPki();
         var servers =
                 new SshHost.Owner(
-                        stateDirectory.root(),
+                        managerState.root(),
                         state.name(),
                         state.record().uid(),
                         pki::member,
                         clock);
         var hosts =
-                new RoutedHosts(new LocalHost(stateDirectory.root(), clock), new SshHost(servers));
+                new RoutedHosts(new LocalHost(managerState.root(), clock), new SshHost(servers));
         var external =
                 state.record().external()
-                        ? readSpec(stateDirectory, state, true).external()
+                        ? readSpec(managerState, state, true).external()
                         : Optional.<ExternalSpec>empty();
         var ports =
                 new ClusterPorts(
@@ -163,18 +162,18 @@ public final class Cluster implements AutoCloseable {
                         hosts,
                         FanOut.threads(PROBES_MAX),
                         Clock.of(clock));
-        return new Cluster(stateDirectory, state, pki, hosts, ports, external);
+        return new Cluster(managerState, state, pki, hosts, ports, external);
     }
 
     /// Opens a cluster with the given external dependencies.
     public static Cluster open(
-            StateDirectory stateDirectory, StoredClusterState state, ClusterPorts ports)
+            ManagerState managerState, StoredClusterState state, ClusterPorts ports)
             throws IOException {
         return new Cluster(
-                stateDirectory,
+                managerState,
                 state,
                 state.openPki(),
-                new LocalHost(stateDirectory.root(), ports.clock()),
+                new LocalHost(managerState.root(), ports.clock()),
                 ports,
                 Optional.empty());
     }
@@ -225,7 +224,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Returns the daemon that currently monitors this cluster, if any.
     public Optional<Holder> daemon() throws IOException {
-        return stateDirectory.daemon(state);
+        return managerState.daemon(state);
     }
 
     public String name() {
@@ -270,7 +269,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Returns the backup store that the cluster would have with this spec.
     public StoreAddress backupStore(ClusterSpec spec) {
-        return spec.backup().store().orElse(new StoreAddress.Directory(stateDirectory.store()));
+        return spec.backup().store().orElse(new StoreAddress.Directory(managerState.store()));
     }
 
     public MemberVersions memberVersions() throws IOException {
@@ -279,7 +278,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Replaces the spec. The next operation reconciles the cluster with it.
     public void write(ClusterSpec spec) throws IOException {
-        stateDirectory.sharing().requireSafe(spec);
+        managerState.sharing().requireSafe(spec);
         state.write(spec);
     }
 

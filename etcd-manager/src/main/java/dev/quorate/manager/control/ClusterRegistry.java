@@ -18,7 +18,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -50,28 +50,27 @@ public final class ClusterRegistry {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRegistry.class);
 
-    private final StateDirectory stateDirectory;
+    private final ManagerState managerState;
     private final InstantSource clock;
     private final RandomGenerator ids;
 
     /// @param ids a secure random source, because incarnations keep old members out of new clusters
-    public ClusterRegistry(
-            StateDirectory stateDirectory, InstantSource clock, RandomGenerator ids) {
-        this.stateDirectory = stateDirectory;
+    public ClusterRegistry(ManagerState managerState, InstantSource clock, RandomGenerator ids) {
+        this.managerState = managerState;
         this.clock = clock;
         this.ids = ids;
     }
 
     /// @throws OperatorException [Failure#NOT_FOUND] if the cluster does not exist
     public Cluster open(String name) throws IOException {
-        var known = stateDirectory.cluster(name);
+        var known = managerState.cluster(name);
         if (known.isEmpty()) {
             throw ErrorCode.NO_SUCH_CLUSTER.error(
                     "cluster \"%s\" not found in %s"
-                            .formatted(name, stateDirectory.stateStore().location("")),
-                    stateDirectory.clusters().isEmpty() ? RECOVER_MANAGER : "quorate cluster list");
+                            .formatted(name, managerState.stateStore().location("")),
+                    managerState.clusters().isEmpty() ? RECOVER_MANAGER : "quorate cluster list");
         }
-        return Cluster.open(stateDirectory, known.get(), clock);
+        return Cluster.open(managerState, known.get(), clock);
     }
 
     /// Returns the cluster whose backups a name refers to. While a restore under the same name is
@@ -84,7 +83,7 @@ public final class ClusterRegistry {
         }
         var before = Optional.<StoredClusterState>empty();
         var latest = Instant.MIN;
-        for (var retired : stateDirectory.retired(known.name())) {
+        for (var retired : managerState.retired(known.name())) {
             var created = retired.record().createdAt();
             if (created.isAfter(latest) && !isUnverifiedRestore(retired)) {
                 before = Optional.of(retired);
@@ -95,7 +94,7 @@ public final class ClusterRegistry {
             return known;
         }
         known.close();
-        return Cluster.open(stateDirectory, before.get(), clock);
+        return Cluster.open(managerState, before.get(), clock);
     }
 
     /// Returns whether the cluster is a restore of a predecessor with the same name that never
@@ -118,7 +117,7 @@ public final class ClusterRegistry {
     ///   stopped members
     public List<ClusterSpec> specs() throws IOException {
         var specs = new ArrayList<ClusterSpec>();
-        for (var name : stateDirectory.clusters()) {
+        for (var name : managerState.clusters()) {
             try {
                 spec(name).ifPresent(specs::add);
             } catch (OperatorException unreadable) {
@@ -143,15 +142,14 @@ public final class ClusterRegistry {
     /// cluster with an unreadable spec cannot start its own.
     public List<ClusterSpec> readableSpecs() throws IOException {
         return Stream.concat(
-                        stateDirectory.clusters().stream()
-                                .flatMap(name -> ifReadable(name).stream()),
+                        managerState.clusters().stream().flatMap(name -> ifReadable(name).stream()),
                         drillSpecs().stream())
                 .toList();
     }
 
     private List<ClusterSpec> drillSpecs() throws IOException {
         var specs = new ArrayList<ClusterSpec>();
-        for (var drill : stateDirectory.drillDirectories()) {
+        for (var drill : managerState.drillDirectories()) {
             try {
                 specs.addAll(new ClusterRegistry(drill, clock, ids).readableSpecs());
             } catch (IOException | UncheckedIOException | NoSuchElementException over) {
@@ -162,12 +160,12 @@ public final class ClusterRegistry {
     }
 
     private Optional<ClusterSpec> spec(String name) throws IOException {
-        var cluster = stateDirectory.cluster(name).orElseThrow();
+        var cluster = managerState.cluster(name).orElseThrow();
         return cluster.record().state() == State.DESTROYED
                 ? Optional.empty()
                 : Optional.of(
                         cluster.onThisMachine(
-                                new SpecReader(stateDirectory.store())
+                                new SpecReader(managerState.store())
                                         .readStored(cluster.specFile())
                                         .orThrow()));
     }
@@ -177,7 +175,7 @@ public final class ClusterRegistry {
     /// @throws OperatorException [Failure#BUSY] if another cluster has taken a new host's port
     ///   since it was chosen
     public void change(Cluster cluster, ClusterSpec wanted) throws IOException {
-        try (var _ = stateDirectory.lockPorts()) {
+        try (var _ = managerState.lockPorts()) {
             var known = cluster.spec().hosts();
             var added =
                     wanted.hosts().stream()
@@ -191,7 +189,7 @@ public final class ClusterRegistry {
     }
 
     private void requireOwnPorts(String name, List<HostSpec> added) throws IOException {
-        for (var other : stateDirectory.clusters()) {
+        for (var other : managerState.clusters()) {
             if (other.equals(name)) {
                 continue;
             }
@@ -234,18 +232,18 @@ public final class ClusterRegistry {
     ///   would not trust
     public Cluster prepare(ManagedSpec asked, String origin, Optional<Path> caDirectory)
             throws IOException {
-        stateDirectory.sharing().requireSafe(asked);
-        try (var _ = stateDirectory.lock()) {
+        managerState.sharing().requireSafe(asked);
+        try (var _ = managerState.lock()) {
             var signer = inheritedSigner(asked.name(), origin);
             var spec = signer.isPresent() ? asked : withUnusedStore(asked).requireManaged();
-            var known = stateDirectory.cluster(spec.name());
+            var known = managerState.cluster(spec.name());
             if (known.isPresent()) {
                 var state = known.get().record().state();
                 if (state == State.BOOTSTRAPPING) {
                     if (caDirectory.isPresent()) {
                         importCas(caDirectory.get(), known.get(), spec);
                     }
-                    var bootstrapping = Cluster.open(stateDirectory, known.get(), clock);
+                    var bootstrapping = Cluster.open(managerState, known.get(), clock);
                     if (!bootstrapping.state().journal().hasSteps()) {
                         bootstrapping.write(spec);
                     }
@@ -261,13 +259,13 @@ public final class ClusterRegistry {
                                 ? caDirectory
                                 : Optional.of(caDirectory.get().toRealPath());
                 var within = within(given, known.get().directory());
-                var kept = stateDirectory.retire(spec.name(), known.get().record().uid());
+                var kept = managerState.retire(spec.name(), known.get().record().uid());
                 return Cluster.open(
-                        stateDirectory,
+                        managerState,
                         record(spec, origin, within.map(kept::resolve).or(() -> given), signer),
                         clock);
             }
-            return Cluster.open(stateDirectory, record(spec, origin, caDirectory, signer), clock);
+            return Cluster.open(managerState, record(spec, origin, caDirectory, signer), clock);
         }
     }
 
@@ -278,10 +276,10 @@ public final class ClusterRegistry {
         if (!origin.startsWith(name + "/")) {
             return Optional.empty();
         }
-        var latest = stateDirectory.cluster(name);
+        var latest = managerState.cluster(name);
         try {
             // A command may have been killed between retiring one cluster and recording the next.
-            for (var retired : stateDirectory.retired(name)) {
+            for (var retired : managerState.retired(name)) {
                 if (latest.isEmpty()
                         || retired.record()
                                 .createdAt()
@@ -310,14 +308,14 @@ public final class ClusterRegistry {
             Optional<VerifyingKey> replaced,
             Optional<String> incarnation)
             throws IOException {
-        try (var _ = stateDirectory.lock()) {
+        try (var _ = managerState.lock()) {
             requireAdoptable(spec);
             var before = adoptedBefore(spec.name()).filter(_ -> replaced.isEmpty());
-            var known = stateDirectory.cluster(spec.name());
+            var known = managerState.cluster(spec.name());
             if (known.isPresent() && before.isEmpty()) {
-                stateDirectory.retire(spec.name(), known.get().record().uid());
+                managerState.retire(spec.name(), known.get().record().uid());
             }
-            var state = stateDirectory.newCluster(spec.name());
+            var state = managerState.newCluster(spec.name());
             var pki = state.pki();
             if (replaced.isPresent()) {
                 var key = SigningKey.create().succeeding(replaced.get().accepted());
@@ -344,13 +342,13 @@ public final class ClusterRegistry {
                                             State.ACTIVE,
                                             "",
                                             true)));
-            return Cluster.open(stateDirectory, state, clock);
+            return Cluster.open(managerState, state, clock);
         }
     }
 
     /// Returns the record of the external cluster with this name, even if it was forgotten.
     public Optional<ClusterRecord> adoptedBefore(String name) throws IOException {
-        var known = stateDirectory.cluster(name);
+        var known = managerState.cluster(name);
         return known.isEmpty()
                 ? Optional.empty()
                 : Optional.of(known.get().record()).filter(ClusterRecord::external);
@@ -392,8 +390,8 @@ public final class ClusterRegistry {
             return withUnusedStore(spec);
         }
         var stored =
-                new SpecReader(stateDirectory.store())
-                        .readStored(stateDirectory.clusterDirectory(spec.name()).specFile());
+                new SpecReader(managerState.store())
+                        .readStored(managerState.clusterDirectory(spec.name()).specFile());
         return stored instanceof SpecResult.Valid(var before)
                 ? keepingAssignedStore(spec, before)
                 : spec;
@@ -402,8 +400,8 @@ public final class ClusterRegistry {
     /// Checks that the name is unused. Repeating an adoption is allowed, so that an interrupted one
     /// can be completed.
     public void requireAdoptable(ClusterSpec spec) throws IOException {
-        stateDirectory.sharing().requireSafe(spec);
-        if (stateDirectory.cluster(spec.name()).isEmpty()
+        managerState.sharing().requireSafe(spec);
+        if (managerState.cluster(spec.name()).isEmpty()
                 || spec(spec.name())
                         .filter(stored -> !stored.equals(spec) && !onlyAddsNodes(stored, spec))
                         .isEmpty()) {
@@ -427,7 +425,7 @@ public final class ClusterRegistry {
 
     /// @throws OperatorException if a cluster with this name is active or being destroyed
     public void requireNameUnused(String name) throws IOException {
-        var known = stateDirectory.cluster(name);
+        var known = managerState.cluster(name);
         if (known.isPresent()) {
             var state = known.get().record().state();
             if (state != State.BOOTSTRAPPING && state != State.DESTROYED) {
@@ -439,8 +437,8 @@ public final class ClusterRegistry {
     /// Chooses another backup directory if an earlier cluster with the same name has backups in the
     /// default one. Backups of different clusters are never mixed.
     private ClusterSpec withUnusedStore(ClusterSpec spec) {
-        var place = stateDirectory.storeFor(spec.name());
-        return spec.backup().store().isPresent() || place.equals(stateDirectory.store())
+        var place = managerState.storeFor(spec.name());
+        return spec.backup().store().isPresent() || place.equals(managerState.store())
                 ? spec
                 : spec.withStore(new StoreAddress.Directory(place));
     }
@@ -454,7 +452,7 @@ public final class ClusterRegistry {
                         .store()
                         .filter(store ->
                                 store instanceof StoreAddress.Directory(var place)
-                                        && stateDirectory.isAssignedStore(place));
+                                        && managerState.isAssignedStore(place));
         return read.backup().store().isEmpty() && given.isPresent()
                 ? read.withStore(given.get())
                 : read;
@@ -466,7 +464,7 @@ public final class ClusterRegistry {
             Optional<Path> caDirectory,
             Optional<SigningKey> signer)
             throws IOException {
-        var cluster = stateDirectory.newCluster(spec.name());
+        var cluster = managerState.newCluster(spec.name());
         var pki = cluster.pki();
         if (signer.isPresent()) {
             cluster.changePki(() -> ClusterPki.importSigner(pki, signer.get()));

@@ -2,7 +2,7 @@ package dev.quorate.manager.control;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -18,7 +18,7 @@ public final class ExternalMonitor implements ClusterMonitor {
 
     private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-    private final StateDirectory directory;
+    private final ManagerState directory;
     private final ClusterReconciler.Supervisor daemon;
     private final InstantSource clock;
     private final EventRecorder events;
@@ -26,7 +26,7 @@ public final class ExternalMonitor implements ClusterMonitor {
 
     /// @param cluster closed with the monitor
     public ExternalMonitor(
-            StateDirectory directory,
+            ManagerState directory,
             Cluster cluster,
             ClusterReconciler.Supervisor daemon,
             InstantSource clock)

@@ -21,7 +21,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -260,6 +260,6 @@ class ClusterContextTest {
         var readings = new AtomicLong();
         InstantSource clock = () -> begun.plusMillis(readings.incrementAndGet());
         return new ClusterRegistry(
-                StateDirectory.open(directory.resolve("home")), clock, new Random(1));
+                ManagerState.open(directory.resolve("home")), clock, new Random(1));
     }
 }

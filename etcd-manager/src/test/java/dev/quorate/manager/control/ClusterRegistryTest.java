@@ -14,7 +14,7 @@ import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,12 +34,12 @@ import java.util.Set;
 class ClusterRegistryTest {
     @TempDir Path directory;
 
-    private StateDirectory stateDirectory;
+    private ManagerState stateDirectory;
     private ManagedSpec spec;
 
     @BeforeEach
     void setUp() throws IOException {
-        stateDirectory = StateDirectory.open(directory);
+        stateDirectory = ManagerState.open(directory);
         spec =
                 new LocalClusterSpec(FreePorts.of(directory), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
@@ -163,8 +163,7 @@ class ClusterRegistryTest {
     void drillReservesItsPorts() throws Exception {
         prepare();
         var drill = choosingTheSame().create("c", 1, EtcdVersion.DEFAULT, directory.resolve("d"));
-        var place =
-                StateDirectory.open(DurableFiles.directory(stateDirectory.drills().resolve("c")));
+        var place = ManagerState.open(DurableFiles.directory(stateDirectory.drills().resolve("c")));
         new ClusterRegistry(place, InstantSource.system(), new Random(1))
                 .prepare(drill, "", Optional.empty())
                 .close();

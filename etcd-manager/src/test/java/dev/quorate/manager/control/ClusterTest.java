@@ -18,7 +18,7 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.Test;
@@ -58,17 +58,17 @@ class ClusterTest {
     }
 
     private Cluster open() throws IOException {
-        var home = StateDirectory.open(directory.resolve("home"));
+        var stateRoot = ManagerState.open(directory.resolve("home"));
         var spec =
                 new LocalClusterSpec(FreePorts.of(directory), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
         var clock = InstantSource.system();
         try (var created =
-                new ClusterRegistry(home, clock, new Random(1))
+                new ClusterRegistry(stateRoot, clock, new Random(1))
                         .prepare(spec, "", Optional.empty())) {
             created.state().writeAppliedIndexes(Map.of(MEMBER, 5L));
             return Cluster.open(
-                    home,
+                    stateRoot,
                     created.state(),
                     new ClusterPorts(
                             new GrpcEtcd(Cluster.tls(created.pki())),

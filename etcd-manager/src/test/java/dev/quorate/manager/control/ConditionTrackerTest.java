@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -28,7 +28,7 @@ class ConditionTrackerTest {
 
     @BeforeEach
     void oneWasSeen() throws IOException {
-        state = StateDirectory.open(directory).newCluster("dev");
+        state = ManagerState.open(directory).newCluster("dev");
         state.writeAppliedIndexes(Map.of(ONE, 7L));
         file = state.directory().resolve("records/indexes.json");
     }

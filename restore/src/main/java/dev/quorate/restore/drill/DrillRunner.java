@@ -19,7 +19,7 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
@@ -49,7 +49,7 @@ import java.util.function.Consumer;
 public final class DrillRunner {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
 
-    private final StateDirectory stateDirectory;
+    private final ManagerState managerState;
     private final RestoreSource source;
     private final RestorePlan plan;
     private final Settings settings;
@@ -69,11 +69,8 @@ public final class DrillRunner {
             InstantSource clock) {}
 
     public DrillRunner(
-            StateDirectory stateDirectory,
-            RestoreSource source,
-            RestorePlan plan,
-            Settings settings) {
-        this.stateDirectory = stateDirectory;
+            ManagerState managerState, RestoreSource source, RestorePlan plan, Settings settings) {
+        this.managerState = managerState;
         this.source = source;
         this.plan = plan;
         this.settings = settings;
@@ -93,9 +90,9 @@ public final class DrillRunner {
     public DrillRecord run(Listeners listeners) throws IOException, InterruptedException {
         var manifest = plan.point().chain().base().manifest();
         source.backups().requireDecryptable(manifest);
-        try (var workspace = DrillWorkspace.acquire(stateDirectory, manifest.cluster())) {
+        try (var workspace = DrillWorkspace.acquire(managerState, manifest.cluster())) {
             var drill =
-                    new Attempt(workspace.stateDirectory(settings.binaries()), manifest, listeners);
+                    new Attempt(workspace.managerState(settings.binaries()), manifest, listeners);
             try {
                 drill.run();
             } catch (OperatorException failed) {
@@ -119,7 +116,7 @@ public final class DrillRunner {
 
     /// The progress and measurements of one drill.
     private final class Attempt {
-        private final StateDirectory scratchState;
+        private final ManagerState scratchState;
         private final Manifest manifest;
         private final Listeners listeners;
         private final DrillRedaction redaction;
@@ -135,7 +132,7 @@ public final class DrillRunner {
         private long hashKv;
         private Optional<String> problem = Optional.empty();
 
-        Attempt(StateDirectory scratchState, Manifest manifest, Listeners listeners) {
+        Attempt(ManagerState scratchState, Manifest manifest, Listeners listeners) {
             this.scratchState = scratchState;
             this.manifest = manifest;
             this.listeners = listeners;
@@ -202,7 +199,7 @@ public final class DrillRunner {
         }
 
         private Cluster prepare() throws IOException {
-            try (var _ = stateDirectory.lockPorts()) {
+            try (var _ = managerState.lockPorts()) {
                 var clusters =
                         new ClusterRegistry(scratchState, settings.clock(), new SecureRandom());
                 return clusters.prepare(spec(), Restorer.origin(plan), Optional.empty());
@@ -211,7 +208,7 @@ public final class DrillRunner {
 
         private ManagedSpec spec() throws IOException {
             var known =
-                    new ClusterRegistry(stateDirectory, settings.clock(), new SecureRandom())
+                    new ClusterRegistry(managerState, settings.clock(), new SecureRandom())
                             .readableSpecs();
             return new LocalClusterSpec(settings.ports(), LocalClusterSpec.portsOf(known))
                     .create(

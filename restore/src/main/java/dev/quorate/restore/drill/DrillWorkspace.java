@@ -7,7 +7,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.EtcdProcesses;
 import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -32,12 +32,12 @@ final class DrillWorkspace implements AutoCloseable {
 
     /// Locks the workspace and clears it.
     ///
-    /// @param stateDirectory the real state directory
+    /// @param managerState the real state directory
     /// @throws OperatorException [Failure#BUSY] if another drill is in progress; also if the state
     ///   directory is not writable
-    static DrillWorkspace acquire(StateDirectory stateDirectory, String cluster)
+    static DrillWorkspace acquire(ManagerState managerState, String cluster)
             throws IOException, InterruptedException {
-        var drills = drills(stateDirectory);
+        var drills = drills(managerState);
         var lock =
                 FileChannel.open(
                         drills.resolve(cluster + ".lock"),
@@ -62,9 +62,9 @@ final class DrillWorkspace implements AutoCloseable {
 
     /// Takes the state directory lock, which checks ownership: files created by another user would
     /// block the daemon's drills permanently.
-    private static Path drills(StateDirectory stateDirectory) throws IOException {
-        try (var _ = stateDirectory.lock()) {
-            return stateDirectory.drills();
+    private static Path drills(ManagerState managerState) throws IOException {
+        try (var _ = managerState.lock()) {
+            return managerState.drills();
         }
     }
 
@@ -77,12 +77,12 @@ final class DrillWorkspace implements AutoCloseable {
     }
 
     /// Creates the state directory, whose members run unprivileged if this process can change user.
-    StateDirectory stateDirectory(EtcdBinaries binaries) throws IOException, InterruptedException {
+    ManagerState managerState(EtcdBinaries binaries) throws IOException, InterruptedException {
         var account = ScratchAccount.of(binaries, DurableFiles.directory(directory));
         if (account.isPresent()) {
             account.get().assignTo(directory);
         }
-        return StateDirectory.open(directory);
+        return ManagerState.open(directory);
     }
 
     private void clear() throws IOException, InterruptedException {

@@ -14,7 +14,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.plan.RestoreChain;
@@ -91,7 +91,7 @@ class DrillRunnerTest {
                         "test",
                         Duration.ofMinutes(1),
                         CLOCK);
-        return new DrillRunner(StateDirectory.open(root.resolve("home")), archive(), plan, setting)
+        return new DrillRunner(ManagerState.open(root.resolve("home")), archive(), plan, setting)
                 .run(
                         new DrillRunner.Listeners(
                                 OperationListener.none(), TransferListener.none(), damage::add));
@@ -127,14 +127,15 @@ class DrillRunnerTest {
 
     @Test
     void doesNotWriteToStateDirectoryOfNewerFormat() throws IOException {
-        var home = Files.createDirectory(root.resolve("home"));
-        Files.writeString(home.resolve("instance.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
+        var stateRoot = Files.createDirectory(root.resolve("home"));
+        Files.writeString(
+                stateRoot.resolve("instance.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
         var plan = plan(shelf.tooLarge(50));
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> runDrill(plan))
                 .satisfies(
                         refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.STATE_TOO_NEW));
-        assertThat(home.resolve("drills")).doesNotExist();
+        assertThat(stateRoot.resolve("drills")).doesNotExist();
     }
 }

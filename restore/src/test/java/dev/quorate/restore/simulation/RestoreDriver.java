@@ -64,9 +64,9 @@ final class RestoreDriver {
                         Restorer.origin(plan),
                         Optional.of(site.cluster().state().pki()))
                 .close();
-        var home = runDirectory.stateDirectory().cluster(name).orElseThrow();
+        var stateRoot = runDirectory.stateDirectory().cluster(name).orElseThrow();
         if (world.hooks().reusesClusterToken()) {
-            home.write(withTokenOf(site.cluster().record(), home.record()));
+            stateRoot.write(withTokenOf(site.cluster().record(), stateRoot.record()));
         }
         var machine =
                 machines.computeIfAbsent(name, _ -> new Machine(world, spec.hosts().getFirst()));
@@ -120,10 +120,10 @@ final class RestoreDriver {
     /// Plans the restore, reusing the checkpoint of an interrupted run.
     private RestorePlan plan(RestorePointResolver chooser, RestoreTarget target, String name)
             throws IOException, InterruptedException {
-        var home = runDirectory.stateDirectory().cluster(name);
+        var stateRoot = runDirectory.stateDirectory().cluster(name);
         var decided =
-                home.isPresent()
-                        ? RestoreCheckpoint.read(home.get())
+                stateRoot.isPresent()
+                        ? RestoreCheckpoint.read(stateRoot.get())
                         : Optional.<RestoreCheckpoint>empty();
         if (decided.isEmpty()) {
             return new RestorePlan(

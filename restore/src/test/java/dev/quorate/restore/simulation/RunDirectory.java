@@ -9,7 +9,7 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,17 +28,17 @@ final class RunDirectory implements AutoCloseable {
 
     private final World world;
     private final Path root;
-    private final StateDirectory stateDirectory;
+    private final ManagerState stateDirectory;
 
     private RunDirectory(World world, Path root) throws IOException {
         this.world = world;
         this.root = root;
-        this.stateDirectory = StateDirectory.open(root);
+        this.stateDirectory = ManagerState.open(root);
     }
 
     /// Creates the template for [#copy].
     static void prepare(Path template) throws IOException {
-        var stateDirectory = StateDirectory.open(template);
+        var stateDirectory = ManagerState.open(template);
         new ClusterRegistry(stateDirectory, () -> World.START_TIME, new Random(0))
                 .prepare(spec(CLUSTER), "", Optional.empty())
                 .close();
@@ -65,7 +65,7 @@ final class RunDirectory implements AutoCloseable {
                 .create(name, 1, EtcdVersion.parse(World.VERSION), Path.of("/var/lib/sim", name));
     }
 
-    StateDirectory stateDirectory() {
+    ManagerState stateDirectory() {
         return stateDirectory;
     }
 

@@ -26,7 +26,7 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -147,12 +147,12 @@ class RestoreVerifierTest {
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("again", 1, version, root.resolve("data"));
-        return new ClusterRegistry(home(), InstantSource.system(), new Random(1))
+        return new ClusterRegistry(stateRoot(), InstantSource.system(), new Random(1))
                 .prepare(spec, "dev/x@40", Optional.empty());
     }
 
-    private StateDirectory home() throws IOException {
-        return StateDirectory.open(root.resolve("home"));
+    private ManagerState stateRoot() throws IOException {
+        return ManagerState.open(root.resolve("home"));
     }
 
     private static void expectRefusal(ErrorCode code, RestoreVerifier prover, Cluster cluster) {
@@ -196,7 +196,8 @@ class RestoreVerifierTest {
                             FanOut.threads(1),
                             Clock.of(InstantSource.system()));
         }
-        try (var cluster = Cluster.open(home(), home().cluster("again").orElseThrow(), outside)) {
+        try (var cluster =
+                Cluster.open(stateRoot(), stateRoot().cluster("again").orElseThrow(), outside)) {
             var same =
                     new RestoreVerifier(
                             SOURCE, rebuilt(40), (_, _, _) -> KEYS, (_, _, _) -> Optional.empty());

@@ -188,10 +188,10 @@ class DirectoryStoreTest implements StoreContract {
                 "only root can change a file's owner");
         var another =
                 scratch.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("1");
-        var home = Files.createDirectory(scratch.resolve("home"));
-        Files.setOwner(home, another);
+        var stateRoot = Files.createDirectory(scratch.resolve("home"));
+        Files.setOwner(stateRoot, another);
 
-        var own = home.resolve("store");
+        var own = stateRoot.resolve("store");
         Stores.openOrCreate(new StoreAddress.Directory(own), StoreSettings.DEFAULT).close();
 
         assertThat(Files.getOwner(own)).isEqualTo(another);

@@ -60,7 +60,7 @@ public record AccessService(AppContext app) {
 
     private Issued issue(Kind kind, Caller caller, Duration lifetime) throws IOException {
         // The lock refuses a user whose files the daemon could not read.
-        try (var _ = app.stateDirectory().lock()) {
+        try (var _ = app.managerState().lock()) {
             return credentials().issue(kind, caller.user(), lifetime);
         }
     }
@@ -72,7 +72,7 @@ public record AccessService(AppContext app) {
     private String url() throws IOException, InterruptedException {
         var root = app.stateRoot();
         var pid =
-                app.stateDirectory()
+                app.managerState()
                         .daemonLocks()
                         .holder(Role.LEADER)
                         .orElseThrow(() ->

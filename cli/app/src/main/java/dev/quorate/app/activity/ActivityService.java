@@ -3,10 +3,10 @@ package dev.quorate.app.activity;
 import dev.quorate.ErrorCode;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.inventory.RecoveryTimeline;
+import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.app.restore.RestoreService;
-import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
 
 import java.io.IOException;
@@ -65,13 +65,13 @@ public final class ActivityService {
         }
     }
 
-    public RecoveryTimeline timeline(String cluster) throws IOException {
+    public BackupTimeline timeline(String cluster) throws IOException {
         try (var opened = app.open(cluster)) {
             var drills = BackupResults.read(opened.state()).drills();
             var listing = StoreListing.file(opened.state()).readIfValid();
             return listing.isPresent()
-                    ? listing.get().timeline(RecoveryStatus.of(opened, app.clock()), drills)
-                    : new RecoveryTimeline(
+                    ? listing.get().timeline(BackupStatus.of(opened, app.clock()), drills)
+                    : new BackupTimeline(
                             Optional.empty(), List.of(), List.of(), List.of(), List.of(), drills);
         }
     }
@@ -83,12 +83,12 @@ public final class ActivityService {
             return analyzers
                     .computeIfAbsent(
                             opened.record().uid(), _ -> new KeyAnalyzer(app, identities, downloads))
-                    .usage(opened.state(), RecoveryStatus.of(opened, app.clock()));
+                    .usage(opened.state(), BackupStatus.of(opened, app.clock()));
         }
     }
 
     /// Plans a restore of a point in time. This reads the backup store, so do not poll it.
-    public RecoveryPlan planAt(String cluster, Instant time)
+    public RestoreAdvice planAt(String cluster, Instant time)
             throws IOException, InterruptedException {
         return plan(cluster, planner -> planner.at(time));
     }
@@ -97,25 +97,25 @@ public final class ActivityService {
     /// [#series]. This reads the backup store, so do not poll it.
     ///
     /// @param to exclusive
-    public RecoveryPlan planBeforeDeletions(String cluster, Instant from, Instant to)
+    public RestoreAdvice planBeforeDeletions(String cluster, Instant from, Instant to)
             throws IOException, InterruptedException {
         return plan(cluster, planner -> planner.beforeDeletions(from, to));
     }
 
     interface Planning {
-        RecoveryPlan with(RecoveryPlanner planner) throws IOException, InterruptedException;
+        RestoreAdvice with(RestoreAdvisor planner) throws IOException, InterruptedException;
     }
 
-    RecoveryPlan plan(String cluster, Planning planning) throws IOException, InterruptedException {
+    RestoreAdvice plan(String cluster, Planning planning) throws IOException, InterruptedException {
         if (!plans.tryAcquire()) {
             throw ErrorCode.BUSY.error(
                     "cannot plan a restore now: two other plans are in progress",
                     "quorate restore plan -c %s --latest  # or try again shortly"
                             .formatted(cluster));
         }
-        try (var scope = BackupScope.openConfigured(app.stateDirectory(), app.open(cluster))) {
+        try (var scope = BackupScope.openConfigured(app.managerState(), app.open(cluster))) {
             return planning.with(
-                    new RecoveryPlanner(restores.apply(scope.withIdentities(identities))));
+                    new RestoreAdvisor(restores.apply(scope.withIdentities(identities))));
         } finally {
             plans.release();
         }

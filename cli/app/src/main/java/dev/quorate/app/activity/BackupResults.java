@@ -1,6 +1,6 @@
 package dev.quorate.app.activity;
 
-import dev.quorate.app.inventory.RecoveryTimeline.Drill;
+import dev.quorate.app.inventory.BackupTimeline.Drill;
 import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;

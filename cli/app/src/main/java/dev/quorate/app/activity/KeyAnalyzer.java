@@ -8,7 +8,7 @@ import dev.quorate.app.activity.KeyUsage.Size;
 import dev.quorate.app.backup.BackupContents;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.status.RepositorySummary.Newest;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -49,7 +49,7 @@ final class KeyAnalyzer {
         this.downloads = downloads;
     }
 
-    synchronized KeyUsage usage(StoredClusterState state, RecoveryStatus recovery)
+    synchronized KeyUsage usage(StoredClusterState state, BackupStatus recovery)
             throws IOException {
         var name = state.name();
         var newest = recovery.newest();

@@ -126,7 +126,7 @@ public record AdoptionService(AppContext app) {
 
     /// Returns the file in which a password from the environment is saved.
     public Path passwordFile(String name) throws IOException {
-        return app.stateDirectory().clusterDirectory(name).passwordFile();
+        return app.managerState().clusterDirectory(name).passwordFile();
     }
 
     /// Returns the spec for command-line options, with the default schedules and retention. If
@@ -191,7 +191,7 @@ public record AdoptionService(AppContext app) {
                                 .formatted(
                                         found.spec().isPresent() ? "their earlier" : "the default",
                                         found.earlier())));
-        app.stateDirectory().sharing().warning(spec).ifPresent(warnings::add);
+        app.managerState().sharing().warning(spec).ifPresent(warnings::add);
         var encrypted = !spec.backup().recipients().isEmpty();
         if (!encrypted) {
             warnings.add(
@@ -227,7 +227,7 @@ public record AdoptionService(AppContext app) {
         UnaryOperator<Path> staged = file -> temporary.getOrDefault(file, file);
         try {
             for (var secret : secrets.entrySet()) {
-                var file = ScratchDirectory.at(app.stateDirectory().scratch()).newFile();
+                var file = ScratchDirectory.at(app.managerState().scratch()).newFile();
                 temporary.put(secret.getKey(), file);
                 DurableFiles.replaceWithoutSync(
                         file, secret.getValue().getBytes(StandardCharsets.UTF_8));
@@ -236,7 +236,7 @@ public record AdoptionService(AppContext app) {
             return KeyspaceCheck.run(
                     connection,
                     ConnectionCheck.run(connection, app.clock()),
-                    ScratchDirectory.at(app.stateDirectory().scratch()));
+                    ScratchDirectory.at(app.managerState().scratch()));
         } catch (OperatorException failed) {
             var problem = failed.problem();
             for (var file : temporary.entrySet()) {
@@ -251,9 +251,7 @@ public record AdoptionService(AppContext app) {
     }
 
     private StoreAddress store(ClusterSpec spec) throws IOException {
-        return spec.backup()
-                .store()
-                .orElse(new StoreAddress.Directory(app.stateDirectory().store()));
+        return spec.backup().store().orElse(new StoreAddress.Directory(app.managerState().store()));
     }
 
     /// @param write whether to also create and delete an object
@@ -268,12 +266,12 @@ public record AdoptionService(AppContext app) {
         var before = app.clusters().adoptedBefore(spec.name());
         var key =
                 before.isPresent()
-                        ? ClusterPki.open(app.stateDirectory().clusterDirectory(spec.name()).pki())
+                        ? ClusterPki.open(app.managerState().clusterDirectory(spec.name()).pki())
                                 .signer()
                         : SigningKey.create();
         var assigned =
                 address instanceof StoreAddress.Directory(var path)
-                        && app.stateDirectory().isAssignedStore(path);
+                        && app.managerState().isAssignedStore(path);
         try (var _ = progress.task("Checking the backup store");
                 var store =
                         assigned
@@ -294,7 +292,7 @@ public record AdoptionService(AppContext app) {
                                 Takeover.of(
                                         repository,
                                         trusted,
-                                        new SpecReader(app.stateDirectory().store())));
+                                        new SpecReader(app.managerState().store())));
             }
             if (write) {
                 store.put(ACCESS_CHECK, ObjectSource.of(new byte[1]), PutCondition.ALWAYS);

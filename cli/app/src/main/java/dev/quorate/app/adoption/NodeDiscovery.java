@@ -79,7 +79,7 @@ public final class NodeDiscovery {
     public NodeDiscovery(AppContext app, String cluster) throws IOException {
         this.app = app;
         this.cluster = cluster;
-        this.state = app.stateDirectory().clusterDirectory(cluster);
+        this.state = app.managerState().clusterDirectory(cluster);
         this.adopted = app.clusters().adoptedSpec(cluster).flatMap(spec -> spec.external());
     }
 

@@ -10,8 +10,8 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.DataComparison;
-import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
@@ -21,7 +21,7 @@ import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.kubeadm.ControlPlaneReport;
 
@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 /// @param watches by cluster name; checked before each change, so that a daemon that lost its lock
 ///   changes nothing
 public record AutomationService(
-        StateDirectory directory,
+        ManagerState directory,
         Function<String, ClusterReconciler.Supervisor> watches,
         Jobs jobs,
         InstantSource clock) {
@@ -131,7 +131,7 @@ public record AutomationService(
 
         @Override
         public String recoveryPoint() throws IOException {
-            return RecoveryStatus.of(cluster, clock).restorable();
+            return BackupStatus.of(cluster, clock).restorable();
         }
     }
 

@@ -4,17 +4,17 @@ import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 
 /// The lock that makes one daemon the active daemon of a state directory.
 public final class DaemonLock implements AutoCloseable {
-    private final StateDirectory directory;
+    private final ManagerState directory;
     private final HeldLock lock;
     private final boolean takenOver;
 
-    private DaemonLock(StateDirectory directory, HeldLock lock, boolean takenOver) {
+    private DaemonLock(ManagerState directory, HeldLock lock, boolean takenOver) {
         this.directory = directory;
         this.lock = lock;
         this.takenOver = takenOver;
@@ -23,7 +23,7 @@ public final class DaemonLock implements AutoCloseable {
     /// Acquires the lock without waiting.
     ///
     /// @throws dev.quorate.OperatorException with `Failure.BUSY` if another daemon is active
-    public static DaemonLock acquire(StateDirectory directory) throws IOException {
+    public static DaemonLock acquire(ManagerState directory) throws IOException {
         if (directory.stateStore().shared()) {
             directory.pruneDaemons();
         }

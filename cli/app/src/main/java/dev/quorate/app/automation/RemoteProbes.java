@@ -8,7 +8,7 @@ import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 
 /// Probes, on request and in the background, the clusters that this daemon does not monitor.
-public final class RemoteProbes implements ClusterLocks.Probes {
+public final class RemoteProbes implements ClusterAssignment.Probes {
     /// The age after which a result is too old to act on or to show without probing again.
     public static final Duration FRESH = Duration.ofSeconds(5);
 
@@ -34,7 +34,7 @@ public final class RemoteProbes implements ClusterLocks.Probes {
     private static final int CONCURRENCY = 8;
 
     private final Semaphore running = new Semaphore(CONCURRENCY, true);
-    private final StateDirectory directory;
+    private final ManagerState directory;
     private final InstantSource clock;
     private final Map<String, Result> results = new ConcurrentHashMap<>();
     private final Set<String> inProgress = ConcurrentHashMap.newKeySet();
@@ -45,7 +45,7 @@ public final class RemoteProbes implements ClusterLocks.Probes {
     /// @param problem why this machine cannot use the cluster
     public record Result(Optional<Probe> probe, Optional<String> problem, Stopwatch age) {}
 
-    public RemoteProbes(StateDirectory directory, InstantSource clock) {
+    public RemoteProbes(ManagerState directory, InstantSource clock) {
         this.directory = directory;
         this.clock = clock;
     }

@@ -25,7 +25,7 @@ import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +50,7 @@ public record BackupScope(
         Optional<Cluster> cluster,
         Optional<VerifyingKey> signer,
         boolean verified,
-        StateDirectory stateDirectory,
+        ManagerState managerState,
         AgeIdentities identities)
         implements AutoCloseable {
     /// The remedy for a key that is not trusted.
@@ -63,7 +63,7 @@ public record BackupScope(
     /// @param store overrides the store in the spec
     public static BackupScope openForWriting(
             AppContext app, String name, Optional<StoreAddress> store) throws IOException {
-        return at(app.stateDirectory(), app.open(name), store);
+        return at(app.managerState(), app.open(name), store);
     }
 
     /// Opens a repository for reading. The cluster may exist only in the store, and a given store
@@ -74,25 +74,25 @@ public record BackupScope(
     public static BackupScope openForReading(
             AppContext app, @Nullable String name, Optional<StoreAddress> store)
             throws IOException {
-        StateDirectory stateDirectory;
+        ManagerState managerState;
         try {
-            stateDirectory = app.stateDirectory();
+            managerState = app.managerState();
         } catch (OperatorException failed) {
             if (failed.code() != ErrorCode.STATE_UNAVAILABLE || name == null || store.isEmpty()) {
                 throw failed;
             }
-            return openStoreOnly(StateDirectory.open(app.stateRoot()), label(name), store);
+            return openStoreOnly(ManagerState.open(app.stateRoot()), label(name), store);
         }
-        if (name == null || stateDirectory.cluster(label(name)).isPresent()) {
-            return at(stateDirectory, app.clusters().withBackups(app.open(name)), store);
+        if (name == null || managerState.cluster(label(name)).isPresent()) {
+            return at(managerState, app.clusters().withBackups(app.open(name)), store);
         }
-        return openStoreOnly(stateDirectory, name, store);
+        return openStoreOnly(managerState, name, store);
     }
 
     /// Opens the repository in the cluster's configured store.
-    public static BackupScope openConfigured(StateDirectory stateDirectory, Cluster cluster)
+    public static BackupScope openConfigured(ManagerState managerState, Cluster cluster)
             throws IOException {
-        return at(stateDirectory, cluster, Optional.empty());
+        return at(managerState, cluster, Optional.empty());
     }
 
     private static String label(String name) {
@@ -108,9 +108,9 @@ public record BackupScope(
     }
 
     private static BackupScope at(
-            StateDirectory stateDirectory, Cluster cluster, Optional<StoreAddress> given)
+            ManagerState managerState, Cluster cluster, Optional<StoreAddress> given)
             throws IOException {
-        var opened = ClusterStore.open(stateDirectory, cluster, given);
+        var opened = ClusterStore.open(managerState, cluster, given);
         return new BackupScope(
                 opened.address(),
                 opened.store(),
@@ -118,23 +118,23 @@ public record BackupScope(
                 Optional.of(cluster),
                 Optional.of(cluster.pki().signer().verifyingKey()),
                 true,
-                stateDirectory,
+                managerState,
                 AgeIdentities.NONE);
     }
 
     private static BackupScope openStoreOnly(
-            StateDirectory stateDirectory, String name, Optional<StoreAddress> given)
+            ManagerState managerState, String name, Optional<StoreAddress> given)
             throws IOException {
-        if (given.isEmpty() && !Files.isDirectory(stateDirectory.store())) {
-            throw unknown(stateDirectory, name, given);
+        if (given.isEmpty() && !Files.isDirectory(managerState.store())) {
+            throw unknown(managerState, name, given);
         }
-        var address = given.orElse(new StoreAddress.Directory(stateDirectory.store()));
+        var address = given.orElse(new StoreAddress.Directory(managerState.store()));
         var store = Stores.open(address);
         var repository = BackupRepository.open(store, name);
         var signer = repository.namedSigner();
         if (signer.isEmpty() && repository.catalog().backups().isEmpty()) {
             store.close();
-            throw unknown(stateDirectory, name, given);
+            throw unknown(managerState, name, given);
         }
         return new BackupScope(
                 address,
@@ -143,21 +143,21 @@ public record BackupScope(
                 Optional.empty(),
                 signer,
                 false,
-                stateDirectory,
+                managerState,
                 AgeIdentities.NONE);
     }
 
     private static OperatorException unknown(
-            StateDirectory stateDirectory, String name, Optional<StoreAddress> given)
+            ManagerState managerState, String name, Optional<StoreAddress> given)
             throws IOException {
         return ErrorCode.NO_SUCH_CLUSTER.error(
                 "cluster \"%s\" not found in %s%s"
                         .formatted(
                                 name,
-                                stateDirectory.stateStore().location(""),
+                                managerState.stateStore().location(""),
                                 given.map(address -> " or in " + address).orElse("")),
                 given.isPresent()
-                        ? stateDirectory.clusters().isEmpty()
+                        ? managerState.clusters().isEmpty()
                                 ? "quorate backup list%s  # lists the clusters in the store"
                                         .formatted(ShellText.arguments(given.get().arguments()))
                                 : "pass the name of a top-level folder of the store with -c"
@@ -175,7 +175,7 @@ public record BackupScope(
                 cluster,
                 signer,
                 verified,
-                stateDirectory,
+                managerState,
                 keys);
     }
 
@@ -204,7 +204,7 @@ public record BackupScope(
                     cluster,
                     Optional.of(key),
                     true,
-                    stateDirectory,
+                    managerState,
                     identities);
         } catch (IOException | RuntimeException failed) {
             close();
@@ -246,7 +246,7 @@ public record BackupScope(
     /// Returns whether this is the cluster's configured store.
     public boolean isConfiguredStore() throws IOException {
         return cluster.isPresent()
-                && address.equals(ClusterStore.address(stateDirectory, cluster.get()));
+                && address.equals(ClusterStore.address(managerState, cluster.get()));
     }
 
     /// Returns the secondary store in the spec of a cluster in the state directory.
@@ -326,7 +326,7 @@ public record BackupScope(
         }
         var written = verified ? repository.spec(requireTrust()) : Optional.<String>empty();
         return written.isPresent()
-                        && new SpecReader(stateDirectory.store())
+                        && new SpecReader(managerState.store())
                                         .readStored("cluster.json", written.get())
                                 instanceof SpecResult.Valid(var spec)
                 ? Optional.of(spec)
@@ -336,7 +336,7 @@ public record BackupScope(
     /// Returns the directory for temporary files as large as the database.
     public ScratchDirectory scratch() throws IOException {
         return ScratchDirectory.at(
-                cluster.isPresent() ? cluster.get().state().scratch() : stateDirectory.scratch());
+                cluster.isPresent() ? cluster.get().state().scratch() : managerState.scratch());
     }
 
     @Override

@@ -195,7 +195,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
         var held = scope.repository().release(backup.manifest());
         if (scope.secondary().isPresent() && scope.isConfiguredStore()) {
             try (var secondary =
-                    ClusterStore.open(scope.stateDirectory(), cluster, scope.secondary())) {
+                    ClusterStore.open(scope.managerState(), cluster, scope.secondary())) {
                 held |= secondary.repository().release(backup.manifest());
             } catch (OperatorException failed) {
                 throw failed.withUnchanged(

@@ -11,7 +11,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.util.Optional;
@@ -21,9 +21,8 @@ import java.util.Optional;
 public record ClusterStore(StoreAddress address, BackupStore store, BackupRepository repository)
         implements AutoCloseable {
     /// Opens the cluster's configured store.
-    public static ClusterStore open(StateDirectory stateDirectory, Cluster cluster)
-            throws IOException {
-        return open(stateDirectory, cluster, Optional.empty());
+    public static ClusterStore open(ManagerState managerState, Cluster cluster) throws IOException {
+        return open(managerState, cluster, Optional.empty());
     }
 
     /// Opens a store.
@@ -32,16 +31,15 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     /// @throws dev.quorate.OperatorException if the folder of earlier backups is missing. The disk
     ///   may be unmounted, which must not be mistaken for a new store.
     public static ClusterStore open(
-            StateDirectory stateDirectory, Cluster cluster, Optional<StoreAddress> given)
+            ManagerState managerState, Cluster cluster, Optional<StoreAddress> given)
             throws IOException {
-        var address = given.isPresent() ? given.get() : address(stateDirectory, cluster);
+        var address = given.isPresent() ? given.get() : address(managerState, cluster);
         LatestBackup.requireFolder(cluster.state(), address);
         var key = cluster.pki().signer().verifyingKey();
         var opened =
                 address instanceof StoreAddress.Directory(var path)
-                                && (path.equals(stateDirectory.store())
-                                        || (given.isEmpty()
-                                                && stateDirectory.isAssignedStore(path)))
+                                && (path.equals(managerState.store())
+                                        || (given.isEmpty() && managerState.isAssignedStore(path)))
                         ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
                         : Stores.open(
                                 address,
@@ -54,12 +52,12 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     }
 
     /// Returns the address of the cluster's configured store.
-    public static StoreAddress address(StateDirectory stateDirectory, Cluster cluster)
+    public static StoreAddress address(ManagerState managerState, Cluster cluster)
             throws IOException {
         return cluster.spec()
                 .backup()
                 .store()
-                .orElse(new StoreAddress.Directory(stateDirectory.store()));
+                .orElse(new StoreAddress.Directory(managerState.store()));
     }
 
     /// Opens the archive.
@@ -81,8 +79,8 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
 
     /// Tells the user if a new cluster does not use the default backup store because an earlier
     /// cluster of the same name left backups there.
-    public static void noteLocation(
-            StateDirectory state, Cluster cluster, ProgressListener progress) throws IOException {
+    public static void noteLocation(ManagerState state, Cluster cluster, ProgressListener progress)
+            throws IOException {
         if (cluster.spec().backup().store().orElse(null) instanceof StoreAddress.Directory(var path)
                 && path.startsWith(state.root())
                 && !path.equals(state.store())) {

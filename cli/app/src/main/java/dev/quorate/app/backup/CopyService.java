@@ -148,7 +148,7 @@ public record CopyService(BackupScope scope, InstantSource clock) {
 
     private BackupStore open(StoreAddress to) throws IOException {
         return scope.cluster().isPresent()
-                ? ClusterStore.open(scope.stateDirectory(), scope.cluster().get(), Optional.of(to))
+                ? ClusterStore.open(scope.managerState(), scope.cluster().get(), Optional.of(to))
                         .store()
                 : Stores.open(to);
     }

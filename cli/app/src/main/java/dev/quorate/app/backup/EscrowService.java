@@ -8,7 +8,7 @@ import dev.quorate.backup.repository.Escrow;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Keeps escrows current. It runs after every command that makes changes and regularly in the
 /// daemon, so no operation has to upload the escrow itself.
-public record EscrowService(StateDirectory directory, InstantSource clock) {
+public record EscrowService(ManagerState directory, InstantSource clock) {
     /// The longest time by which an unresponsive store delays the end of a command.
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 

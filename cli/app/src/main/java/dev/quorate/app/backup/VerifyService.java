@@ -124,7 +124,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
         if (signer.isEmpty() && cluster.isPresent()) {
             progress.warning(
                     "the results will not be saved: %s belongs to another user or a newer version of Quorate"
-                            .formatted(scope.stateDirectory().root()));
+                            .formatted(scope.managerState().root()));
         }
         return new RepositoryCheck(
                 scope.repository(),

@@ -7,7 +7,7 @@ import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
-import dev.quorate.app.OperationLock;
+import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.certs.CertificateStatus;
@@ -244,7 +244,7 @@ public record CertificateService(AppContext app) {
         if (planned.steps().isEmpty()) {
             return planned;
         }
-        OperationLock.awaitFree(cluster, request.lockTimeout(), progress);
+        OperationWait.awaitFree(cluster, request.lockTimeout(), progress);
         // The other operation may have removed a member.
         return preview(cluster, request);
     }

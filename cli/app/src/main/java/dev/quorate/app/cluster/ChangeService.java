@@ -5,10 +5,10 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
-import dev.quorate.app.OperationLock;
+import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.IncompleteLifecycle;
-import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.OperationReport;
 import dev.quorate.manager.host.ssh.SshException;
@@ -45,7 +45,7 @@ public record ChangeService(AppContext app) {
     public void awaitReady(Cluster cluster, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
         AppContext.requireNotDestroyed(cluster);
-        OperationLock.awaitFree(cluster, lockTimeout, progress);
+        OperationWait.awaitFree(cluster, lockTimeout, progress);
         if (cluster.record().state() == State.RESTORING) {
             // This recognizes a restore that has finished.
             var _ = cluster.observe(AppContext.PROBE_TIMEOUT);
@@ -120,7 +120,7 @@ public record ChangeService(AppContext app) {
         // A restore may be the only way out, so say what it would recover.
         if (preview.end() instanceof Refuse(var code, var hazard, var remedy, var waited)
                 && code == ErrorCode.QUORUM_LOST) {
-            var restorable = RecoveryStatus.of(cluster, app.clock()).restorable();
+            var restorable = BackupStatus.of(cluster, app.clock()).restorable();
             return new PlanPreview(
                     preview.steps(), new Refuse(code, hazard + "; " + restorable, remedy, waited));
         }

@@ -8,7 +8,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
-import dev.quorate.app.OperationLock;
+import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.IncompleteLifecycle;
@@ -69,7 +69,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     /// Checks a request, after waiting for any other command that is creating the same cluster.
     public Plan plan(Request request, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        OperationLock.awaitFree(app, request.name(), lockTimeout, progress);
+        OperationWait.awaitFree(app, request.name(), lockTimeout, progress);
         var clusters = app.clusters();
         var interrupted = interrupted(clusters, request.name());
         return new Plan(
@@ -113,7 +113,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
                             timeouts.operation());
             var spec = cluster.spec();
             var result = changes.run(cluster, request, spec, spec, timeouts.lock(), progress);
-            ClusterStore.noteLocation(app.stateDirectory(), cluster, progress);
+            ClusterStore.noteLocation(app.managerState(), cluster, progress);
             return result;
         }
     }
@@ -121,7 +121,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     /// Chooses and stores the ports under one lock, so that concurrent commands get different ones.
     private Cluster register(Plan plan) throws IOException, InterruptedException {
         var clusters = app.clusters();
-        try (var _ = app.stateDirectory().lockPorts()) {
+        try (var _ = app.managerState().lockPorts()) {
             var interrupted = interrupted(clusters, plan.request().name());
             return clusters.prepare(
                     spec(clusters, plan.request(), interrupted), "", Optional.empty());
@@ -137,7 +137,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     /// step does not count.
     private Optional<ManagedSpec> interrupted(ClusterRegistry clusters, String name)
             throws IOException {
-        var existing = app.stateDirectory().cluster(name);
+        var existing = app.managerState().cluster(name);
         if (existing.isEmpty() || existing.get().record().state() != State.BOOTSTRAPPING) {
             return Optional.empty();
         }
@@ -184,7 +184,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
                         request.name(),
                         request.localMembers(),
                         request.version().orElse(EtcdVersion.DEFAULT),
-                        app.stateDirectory().root().resolve("data").resolve(request.name()))
+                        app.managerState().root().resolve("data").resolve(request.name()))
                 .withEscrow(request.escrow());
     }
 

@@ -22,7 +22,7 @@ public final class LocalHostAllocator {
     /// those in the cluster's stored spec, or gets new ones.
     public static SpecReader reader(AppContext app) throws IOException {
         var chosen = new HashMap<String, HostSpec>();
-        return new SpecReader(app.stateDirectory().store())
+        return new SpecReader(app.managerState().store())
                 .withLocalDefaults((cluster, name) -> {
                     if (!chosen.containsKey(name)) {
                         chosen.put(name, host(app, cluster, name, chosen.values()));
@@ -47,7 +47,7 @@ public final class LocalHostAllocator {
             var claimed = new HashSet<>(LocalClusterSpec.portsOf(specs));
             chosen.forEach(host -> claimed.addAll(List.of(host.clientPort(), host.peerPort())));
             return new LocalClusterSpec(app.ports(), claimed)
-                    .host(name, app.stateDirectory().root().resolve("data").resolve(cluster));
+                    .host(name, app.managerState().root().resolve("data").resolve(cluster));
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
@@ -66,7 +66,7 @@ public final class LocalHostAllocator {
                 .withMoreLocalHosts(
                         spec,
                         missing,
-                        app.stateDirectory().root().resolve("data").resolve(spec.name()));
+                        app.managerState().root().resolve("data").resolve(spec.name()));
     }
 
     /// Counts the hosts that have a member or can take one, which excludes a host with a failed
@@ -87,7 +87,7 @@ public final class LocalHostAllocator {
     /// addresses or data directories is returned unchanged.
     static ManagedSpec withSpare(AppContext app, ManagedSpec spec, ClusterView view)
             throws IOException {
-        var stateRoot = app.stateDirectory().root();
+        var stateRoot = app.managerState().root();
         return spec.hosts().stream()
                         .allMatch(host ->
                                 host.local()

@@ -71,7 +71,7 @@ public record OperationService(AppContext app, ChangeService changes) {
             warnings.forEach(progress::warning);
             throw ErrorCode.NOT_FOUND.error(
                     "operation \"%s\" not found in %s"
-                            .formatted(id, app.stateDirectory().stateStore().location("")),
+                            .formatted(id, app.managerState().stateStore().location("")),
                     "quorate ops list --all");
         }
         return found.get();
@@ -140,7 +140,7 @@ public record OperationService(AppContext app, ChangeService changes) {
     /// Reads the operations of all clusters, including destroyed ones, oldest first. An unreadable
     /// cluster adds a warning and does not hide the others.
     private List<JournaledOperation> readAll(List<String> warnings) throws IOException {
-        var state = app.stateDirectory();
+        var state = app.managerState();
         var all = new ArrayList<JournaledOperation>();
         for (var name : state.clusters()) {
             try {

@@ -119,7 +119,7 @@ public record PauseService(AppContext app) {
     /// Stores the new settings and records the change in the history.
     public ChangeResult apply(Plan plan, Caller caller) throws IOException {
         var state = plan.cluster().state();
-        try (var _ = app.stateDirectory().lock()) {
+        try (var _ = app.managerState().lock()) {
             state.writeOrders(plan.update().apply(state.suspensions()));
         }
         var text = plan.reason().isEmpty() ? plan.action() : plan.action() + ": " + plan.reason();

@@ -114,7 +114,7 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
             hosts.add(at.spec().asDraining());
             // The stored spec is invalid if another host took over the name, address, ports or
             // directory.
-            if (new SpecReader(app.stateDirectory().store())
+            if (new SpecReader(app.managerState().store())
                             .readStored("", SpecWriter.yaml(desired.withHosts(hosts)))
                     instanceof SpecResult.Invalid) {
                 changed.add(hosts.removeLast().name());

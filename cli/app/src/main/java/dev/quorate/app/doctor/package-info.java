@@ -1,5 +1,4 @@
-/// Checks whether this machine and servers can run etcd clusters, and records the host keys of
-/// servers.
+/// Checks whether this machine can run Quorate and etcd.
 @NullMarked
 package dev.quorate.app.doctor;
 

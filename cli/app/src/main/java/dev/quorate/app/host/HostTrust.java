@@ -10,7 +10,7 @@ import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
@@ -144,14 +144,14 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
     }
 
     private void record(HostKey key, Path file) throws IOException, InterruptedException {
-        var store = app.stateDirectory().stateStore();
-        if (!store.shared() || !file.equals(store.files(StateDirectory.KNOWN_HOSTS))) {
+        var store = app.managerState().stateStore();
+        if (!store.shared() || !file.equals(store.files(ManagerState.KNOWN_HOSTS))) {
             key.recordIn(file);
             return;
         }
-        try (var _ = app.stateDirectory().lock()) {
+        try (var _ = app.managerState().lock()) {
             store.changeFiles(
-                    StateDirectory.KNOWN_HOSTS,
+                    ManagerState.KNOWN_HOSTS,
                     () -> {
                         try {
                             key.recordIn(file);

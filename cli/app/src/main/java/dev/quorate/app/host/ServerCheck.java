@@ -205,7 +205,7 @@ public record ServerCheck(AppContext app, Servers servers) {
 
     private Report report(List<ServerProbe> probes) throws IOException {
         var cluster = servers.spec().name();
-        var state = app.stateDirectory().cluster(cluster);
+        var state = app.managerState().cluster(cluster);
         var uid =
                 state.isPresent()
                         ? Optional.of(state.get().record().uid())

@@ -28,7 +28,7 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
         if (file != null) {
             servers =
                     new Servers(
-                            new SpecReader(app.stateDirectory().store()).readStored(file).orThrow(),
+                            new SpecReader(app.managerState().store()).readStored(file).orThrow(),
                             file);
         } else {
             try (var opened = app.open(cluster)) {

@@ -9,7 +9,7 @@ import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
@@ -20,8 +20,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 
 /// Lists the backup store of a cluster, and finds the objects that were deleted outside Quorate.
-public record InventoryService(
-        StateDirectory stateDirectory, Cluster cluster, InstantSource clock) {
+public record InventoryService(ManagerState managerState, Cluster cluster, InstantSource clock) {
     /// Lists the store and saves a [RepositorySummary], a [StoreListing] and a [StoreInventory].
     ///
     /// @throws OperatorException if the store is unreachable
@@ -37,7 +36,7 @@ public record InventoryService(
 
     private StoreInventory scanOnce() throws IOException {
         var key = cluster.pki().signer().verifyingKey();
-        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
+        try (var opened = ClusterStore.open(managerState, cluster)) {
             var baseline =
                     StoreInventory.Baseline.read(cluster.state(), opened.address().identity());
             // Take the time first: objects that are uploaded during the listing may be missing from
@@ -63,7 +62,7 @@ public record InventoryService(
     private Optional<Duration> estimateRestoreTime(
             RestoreChain chain, ClusterStore from, int members) {
         var estimate =
-                RestoreRates.read(stateDirectory.root())
+                RestoreRates.read(managerState.root())
                         .estimate(chain, from.address().toString(), members);
         return estimate.firstGuess() ? Optional.empty() : Optional.of(estimate.phases().total());
     }

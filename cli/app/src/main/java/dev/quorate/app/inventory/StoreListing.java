@@ -1,11 +1,11 @@
 package dev.quorate.app.inventory;
 
-import dev.quorate.app.inventory.RecoveryTimeline.Coverage;
-import dev.quorate.app.inventory.RecoveryTimeline.Drill;
-import dev.quorate.app.inventory.RecoveryTimeline.Gap;
-import dev.quorate.app.inventory.RecoveryTimeline.Lineage;
-import dev.quorate.app.inventory.RecoveryTimeline.Snapshot;
-import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.app.inventory.BackupTimeline.Coverage;
+import dev.quorate.app.inventory.BackupTimeline.Drill;
+import dev.quorate.app.inventory.BackupTimeline.Gap;
+import dev.quorate.app.inventory.BackupTimeline.Lineage;
+import dev.quorate.app.inventory.BackupTimeline.Snapshot;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.log.LogCatalog;
@@ -100,7 +100,7 @@ public record StoreListing(
         return one.isAfter(other) ? one : other;
     }
 
-    public RecoveryTimeline timeline(RecoveryStatus recovery, List<Drill> drills) {
+    public BackupTimeline timeline(BackupStatus recovery, List<Drill> drills) {
         var current = coverage.stream().map(range -> extend(range, recovery)).toList();
         var lineages = new LinkedHashMap<String, Lineage>();
         current.forEach(range ->
@@ -110,12 +110,12 @@ public record StoreListing(
                         (first, next) ->
                                 new Lineage(
                                         first.id(), first.from(), later(first.to(), next.to()))));
-        return new RecoveryTimeline(
+        return new BackupTimeline(
                 Optional.of(at), snapshots, current, gaps, List.copyOf(lineages.values()), drills);
     }
 
     /// Adds what was archived since the scan to the range that the archiver continues.
-    private static Coverage extend(Coverage range, RecoveryStatus recovery) {
+    private static Coverage extend(Coverage range, BackupStatus recovery) {
         var archiver =
                 recovery.archiver()
                         .filter(heartbeat -> heartbeat.lineage().equals(range.lineage()));

@@ -203,7 +203,7 @@ public final class DrillJob implements Job {
             drills.record(plan, drill);
             if (store.isPresent()) {
                 // `dr status` reads the history there.
-                try (var primary = ClusterStore.open(app.stateDirectory(), task.cluster())) {
+                try (var primary = ClusterStore.open(app.managerState(), task.cluster())) {
                     DrillRecords.open(primary.store(), scope.name())
                             .record(drill, task.cluster().pki().signer());
                 }

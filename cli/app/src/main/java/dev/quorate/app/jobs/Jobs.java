@@ -11,7 +11,7 @@ import dev.quorate.backup.schedule.ScheduleRunner;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 public final class Jobs {
     private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
 
-    private final StateDirectory stateDirectory;
+    private final ManagerState managerState;
     private final InstantSource clock;
     private final Map<JobType, Job> byType;
 
@@ -37,24 +37,24 @@ public final class Jobs {
     /// memory.
     private final Semaphore scans = new Semaphore(4);
 
-    public Jobs(StateDirectory stateDirectory, InstantSource clock, Map<JobType, Job> byType) {
-        this.stateDirectory = stateDirectory;
+    public Jobs(ManagerState managerState, InstantSource clock, Map<JobType, Job> byType) {
+        this.managerState = managerState;
         this.clock = clock;
         this.byType = Map.copyOf(byType);
     }
 
     /// @param drill the only job that receives age identities
-    public static Jobs all(StateDirectory stateDirectory, InstantSource clock, DrillJob drill) {
+    public static Jobs all(ManagerState managerState, InstantSource clock, DrillJob drill) {
         return new Jobs(
-                stateDirectory,
+                managerState,
                 clock,
                 Map.of(
                         JobType.SNAPSHOT,
-                        new SnapshotJob(stateDirectory, clock),
+                        new SnapshotJob(managerState, clock),
                         JobType.RETENTION,
-                        new PruneJob(stateDirectory, clock),
+                        new PruneJob(managerState, clock),
                         JobType.VERIFICATION,
-                        new VerificationJob(stateDirectory, clock),
+                        new VerificationJob(managerState, clock),
                         JobType.DEFRAG,
                         new DefragJob(clock),
                         JobType.DRILL,
@@ -71,7 +71,7 @@ public final class Jobs {
         if (!byType.containsKey(type) || state.record().state() != State.ACTIVE) {
             return Optional.empty();
         }
-        try (var cluster = Cluster.open(stateDirectory, state, clock)) {
+        try (var cluster = Cluster.open(managerState, state, clock)) {
             return new ScheduleRecords(state).schedule(type, cluster.spec());
         }
     }
@@ -110,7 +110,7 @@ public final class Jobs {
             return;
         }
         try {
-            var _ = new InventoryService(stateDirectory, cluster, clock).scan();
+            var _ = new InventoryService(managerState, cluster, clock).scan();
         } finally {
             scans.release();
         }

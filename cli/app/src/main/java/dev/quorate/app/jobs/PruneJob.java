@@ -4,18 +4,18 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.schedule.Job;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.time.InstantSource;
 
 /// Applies the retention policy, as `backup prune` does. If more than half of the backups have
 /// expired, it removes them over several runs and reports a warning.
-record PruneJob(StateDirectory stateDirectory, InstantSource clock) implements Job {
+record PruneJob(ManagerState managerState, InstantSource clock) implements Job {
     @Override
     public Outcome run(Task task) throws IOException, InterruptedException {
         var cluster = task.cluster();
-        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
+        try (var opened = ClusterStore.open(managerState, cluster)) {
             opened.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             var pruner =

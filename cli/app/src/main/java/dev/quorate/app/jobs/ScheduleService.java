@@ -102,7 +102,7 @@ public record ScheduleService(AppContext app, JobSource jobs) {
     public Paused pause(String clusterName, String name, String reason, Caller caller)
             throws IOException {
         try (var cluster = app.open(clusterName);
-                var _ = app.stateDirectory().lock()) {
+                var _ = app.managerState().lock()) {
             var schedule = find(cluster, name);
             var pause = new SchedulePause.Pause(caller.user(), reason, app.clock().instant());
             new ScheduleRecords(cluster.state())
@@ -113,7 +113,7 @@ public record ScheduleService(AppContext app, JobSource jobs) {
 
     public Resumed resume(String clusterName, String name) throws IOException {
         try (var cluster = app.open(clusterName);
-                var _ = app.stateDirectory().lock()) {
+                var _ = app.managerState().lock()) {
             var schedule = find(cluster, name);
             var paused = schedule.pauseState().pause().isPresent();
             var now = app.clock().instant();

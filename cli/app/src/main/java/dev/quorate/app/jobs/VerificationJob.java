@@ -12,14 +12,14 @@ import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
 
 /// Verifies a share of the stored data, as `backup verify --share` does.
-record VerificationJob(StateDirectory stateDirectory, InstantSource clock) implements Job {
+record VerificationJob(ManagerState managerState, InstantSource clock) implements Job {
     private static final int ALL_PERCENT = 100;
 
     @Override
@@ -31,7 +31,7 @@ record VerificationJob(StateDirectory stateDirectory, InstantSource clock) imple
                         .verification()
                         .map(VerificationSettings::sharePercent)
                         .orElse(ALL_PERCENT);
-        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
+        try (var opened = ClusterStore.open(managerState, cluster)) {
             var key = cluster.pki().signer();
             task.begin().begin();
             var check =

@@ -17,7 +17,7 @@ public record NotificationService(AppContext app) {
 
     /// Does not call the heartbeat URL, because a call would hide a missed RPO.
     public List<Delivery> test() throws IOException, InterruptedException {
-        var home = app.stateDirectory().root();
+        var home = app.managerState().root();
         var config = DaemonConfig.read(home);
         if (config.channels().isEmpty()) {
             throw ErrorCode.CONFIG_INVALID.error(

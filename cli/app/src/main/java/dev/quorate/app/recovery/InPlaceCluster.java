@@ -64,7 +64,7 @@ record InPlaceCluster(
             InPlaceService service, Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
         var app = service.app();
-        app.stateDirectory().sharing().requireStoppable(cluster.spec());
+        app.managerState().sharing().requireStoppable(cluster.spec());
         var found = cluster.record();
         service.changes().awaitReady(cluster, options.timeouts().lock(), progress);
         var stored = cluster.spec();

@@ -225,7 +225,7 @@ public final class InPlacePlanner implements Closeable {
         long highest =
                 Math.max(
                         seen,
-                        RelatedClusters.of(cluster.app().stateDirectory(), name).highestRevision());
+                        RelatedClusters.of(cluster.app().managerState(), name).highestRevision());
         var destination =
                 new RestoreRequest.InPlace(name, layout.request().placements().size(), highest);
         return service.plan(

@@ -151,7 +151,7 @@ record InPlaceRun(InPlaceCluster cluster) {
         try {
             var _ =
                     new InventoryService(
-                                    cluster.app().stateDirectory(), handle, cluster.app().clock())
+                                    cluster.app().managerState(), handle, cluster.app().clock())
                             .scan();
         } catch (OperatorException | IOException failed) {
             progress.warning(

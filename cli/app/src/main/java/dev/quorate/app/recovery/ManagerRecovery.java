@@ -25,7 +25,7 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateStore;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
@@ -80,7 +80,7 @@ public record ManagerRecovery(
     public Plan plan(@Nullable String name) throws IOException {
         var plan = new Plan(new ArrayList<>(), new ArrayList<>());
         var errors = new ArrayList<OperatorException>();
-        var directory = app.stateDirectory();
+        var directory = app.managerState();
         try (var store = Stores.open(address)) {
             var names = store.folders().stream().filter(DnsLabel::isValid).toList();
             for (var each : names.stream().filter(at -> name == null || at.equals(name)).toList()) {
@@ -121,7 +121,7 @@ public record ManagerRecovery(
                         : "choose one of %s with -c NAME".formatted(String.join(", ", names)));
     }
 
-    private Candidate candidate(StateDirectory directory, BackupRepository repository)
+    private Candidate candidate(ManagerState directory, BackupRepository repository)
             throws IOException {
         var name = repository.cluster();
         requireUnused(directory.clusterDirectory(name));
@@ -180,7 +180,7 @@ public record ManagerRecovery(
     public Recovered apply(Candidate candidate, ProgressListener progress)
             throws IOException, InterruptedException {
         var name = candidate.spec().name();
-        var directory = app.stateDirectory();
+        var directory = app.managerState();
         var state = directory.newCluster(name);
         var warnings = new ArrayList<String>();
         try (var _ = directory.lock()) {
@@ -216,7 +216,7 @@ public record ManagerRecovery(
     private ClusterStatus align(
             Candidate candidate, List<String> warnings, ProgressListener progress)
             throws IOException, InterruptedException {
-        var directory = app.stateDirectory();
+        var directory = app.managerState();
         try (var cluster = app.open(candidate.spec().name());
                 var store =
                         ClusterStore.open(directory, cluster, address.time().map(_ -> address))) {
@@ -272,7 +272,7 @@ public record ManagerRecovery(
                 continue;
             }
             try {
-                store.changeFiles(StateDirectory.KNOWN_HOSTS, () -> HostKey.append(file, lines));
+                store.changeFiles(ManagerState.KNOWN_HOSTS, () -> HostKey.append(file, lines));
             } catch (IOException failed) {
                 warnings.add(
                         "cannot record a host key in %s: %s"

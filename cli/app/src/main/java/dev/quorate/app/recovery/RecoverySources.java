@@ -104,7 +104,7 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
         var address =
                 store.isPresent()
                         ? store.get()
-                        : ClusterStore.address(cluster.app().stateDirectory(), cluster.handle());
+                        : ClusterStore.address(cluster.app().managerState(), cluster.handle());
         try (var survivors = new Survivors(cluster, work, from.isEmpty())) {
             for (var copy : report.copiesOf(state.incarnation())) {
                 survivors.fetch(copy, bytes);

@@ -58,7 +58,7 @@ record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressL
             }
         }
         var spec = wanted.withHosts(hosts);
-        if (new SpecReader(app.stateDirectory().store()).readStored("", SpecWriter.yaml(spec))
+        if (new SpecReader(app.managerState().store()).readStored("", SpecWriter.yaml(spec))
                 instanceof SpecResult.Invalid) {
             throw ErrorCode.SPEC_INVALID.error(
                     "%s gives the address, ports or data directory of a current host to a different host"

@@ -93,7 +93,7 @@ public record DrillService(AppContext app, BackupScope scope) {
     public DrillRecord run(
             Plan plan, DrillRunner.Settings settings, DrillRunner.Listeners listeners)
             throws IOException, InterruptedException {
-        return new DrillRunner(scope.stateDirectory(), plan.source(), plan.restore(), settings)
+        return new DrillRunner(scope.managerState(), plan.source(), plan.restore(), settings)
                 .run(listeners);
     }
 

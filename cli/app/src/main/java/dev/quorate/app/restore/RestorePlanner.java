@@ -24,7 +24,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
     record Unfinished(ManagedSpec spec, boolean begun, Optional<RestoreCheckpoint> checkpoint) {}
 
     Optional<Unfinished> unfinished(String name) throws IOException {
-        var state = app.stateDirectory().cluster(name);
+        var state = app.managerState().cluster(name);
         if (state.isEmpty() || state.get().record().state() != State.BOOTSTRAPPING) {
             return Optional.empty();
         }

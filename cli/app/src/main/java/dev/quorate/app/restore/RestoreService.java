@@ -3,7 +3,7 @@ package dev.quorate.app.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
-import dev.quorate.app.OperationLock;
+import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.ClusterStore;
@@ -101,7 +101,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
             return scope.name();
         }
         var name = DnsLabel.withSuffix(scope.name(), "-new");
-        for (int next = 2; scope.stateDirectory().cluster(name).isPresent(); next++) {
+        for (int next = 2; scope.managerState().cluster(name).isPresent(); next++) {
             name = DnsLabel.withSuffix(scope.name(), "-new" + next);
         }
         return name;
@@ -131,7 +131,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
             case ToFile(var file) -> planFile(request, sources, file);
             case RestoreRequest.InPlace _ -> planSnapshot(request, sources);
             case NewCluster cluster -> {
-                OperationLock.awaitFree(app, cluster.name(), lockTimeout, progress);
+                OperationWait.awaitFree(app, cluster.name(), lockTimeout, progress);
                 yield planCluster(request, sources, cluster, progress);
             }
         };
@@ -214,7 +214,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
                                 .map(ManagedSpec::members)
                                 .orElse(0);
         var estimate =
-                RestoreRates.read(scope.stateDirectory().root())
+                RestoreRates.read(scope.managerState().root())
                         .estimate(plan.point().chain(), scope.address().toString(), members);
         return RestorePreview.Reachable.of(
                 request, plan, members, source, spec, estimate, contents, skipped);
@@ -267,7 +267,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
                         planned.preview().members(),
                         report.phases());
             }
-            ClusterStore.noteLocation(app.stateDirectory(), cluster, progress);
+            ClusterStore.noteLocation(app.managerState(), cluster, progress);
             return RestoreResult.of(report);
         }
     }
@@ -277,7 +277,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
     private Cluster prepare(Plan planned, NewCluster destination, ProgressListener progress)
             throws IOException, InterruptedException {
         var plan = planned.preview().plan();
-        try (var _ = app.stateDirectory().lockPorts()) {
+        try (var _ = app.managerState().lockPorts()) {
             var spec = planned.preview().spec().orElseThrow();
             if (!planned.resumed() && destination.specFile().isEmpty()) {
                 spec =
@@ -325,7 +325,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
 
     /// Updates the rates from which later restores are estimated.
     static void recordRates(BackupScope scope, RestoreChain chain, int members, Phases phases) {
-        var stateRoot = scope.stateDirectory().root();
+        var stateRoot = scope.managerState().root();
         RestoreRates.read(stateRoot)
                 .learn(chain, scope.address().toString(), members, phases)
                 .write(stateRoot);

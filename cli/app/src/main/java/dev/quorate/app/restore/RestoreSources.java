@@ -144,7 +144,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
     public long highestRevision() throws IOException {
         return Math.max(
                 Math.max(catalog.highestRevision(), live.map(LiveRevision::revision).orElse(0L)),
-                RelatedClusters.of(scope.stateDirectory(), scope.name()).highestRevision());
+                RelatedClusters.of(scope.managerState(), scope.name()).highestRevision());
     }
 
     Optional<ClusterSpec> spec() throws IOException {

@@ -86,7 +86,7 @@ record RestoredSpec(
                         cluster.name(),
                         cluster.localMembers(),
                         version,
-                        app.stateDirectory().root().resolve("data").resolve(cluster.name()));
+                        app.managerState().root().resolve("data").resolve(cluster.name()));
     }
 
     /// Auto-compaction would remove the history that `--keep-history` preserves.
@@ -101,7 +101,7 @@ record RestoredSpec(
     /// Makes sure that the cluster can take backups. In the state directory, another store is
     /// chosen if necessary.
     private ManagedSpec withUsableStore(ManagedSpec spec) throws IOException {
-        var state = app.stateDirectory();
+        var state = app.managerState();
         var address = spec.backup().store().orElse(new StoreAddress.Directory(state.store()));
         if (!belongsToAnotherCluster(address)) {
             return spec;
@@ -121,7 +121,7 @@ record RestoredSpec(
     private boolean belongsToAnotherCluster(StoreAddress address) throws IOException {
         if (address instanceof StoreAddress.Directory(var path)
                 && !Files.exists(path.resolve(cluster.name()))) {
-            var state = app.stateDirectory();
+            var state = app.managerState();
             if (!Files.isDirectory(path)
                     && !path.equals(state.store())
                     && !state.isAssignedStore(path)) {

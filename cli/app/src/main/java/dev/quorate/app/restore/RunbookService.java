@@ -52,7 +52,7 @@ public record RunbookService(AppContext app) {
                             cluster.spec(),
                             members,
                             cluster.knownMembers(),
-                            app.stateDirectory().root(),
+                            app.managerState().root(),
                             Optional.of(cluster.state().store())
                                     .filter(StateStore::shared)
                                     .map(state -> state.location("")),

@@ -240,8 +240,8 @@ public record SnapshotFileService(AppContext app) {
     /// checks as a backup.
     public Staged stage(Path file, ProgressListener progress)
             throws IOException, InterruptedException {
-        var stateDirectory = app.stateDirectory();
-        var scratch = ScratchDirectory.at(stateDirectory.scratch());
+        var managerState = app.managerState();
+        var scratch = ScratchDirectory.at(managerState.scratch());
         var directory = new TemporaryDirectory(scratch.newFile());
         try (var unpacked = new TemporaryDirectory(scratch.newFile());
                 var transfer = progress.transfer()) {
@@ -274,7 +274,7 @@ public record SnapshotFileService(AppContext app) {
                             Optional.empty(),
                             Optional.of(signer.verifyingKey()),
                             true,
-                            stateDirectory,
+                            managerState,
                             AgeIdentities.NONE),
                     directory);
         } catch (Throwable failed) {

@@ -35,7 +35,7 @@ public record ClusterStatus(
         boolean confirmed,
         List<MemberStatus> members,
         BackupTarget backup,
-        RecoveryStatus protection,
+        BackupStatus protection,
         Certificates certs,
         Optional<RunningOperation> operation,
         RemediationStatus automation,

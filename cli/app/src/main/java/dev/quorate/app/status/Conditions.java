@@ -49,7 +49,7 @@ public final class Conditions {
     public static List<Condition> of(
             StoredClusterState state,
             ClusterView view,
-            RecoveryStatus recovery,
+            BackupStatus recovery,
             List<Usable> certificates,
             Optional<Condition> store)
             throws IOException {
@@ -60,7 +60,7 @@ public final class Conditions {
     static List<Condition> of(
             StoredClusterState state,
             ClusterView view,
-            RecoveryStatus recovery,
+            BackupStatus recovery,
             List<Usable> certificates,
             Optional<Condition> store,
             Diagnosis diagnosis)
@@ -281,7 +281,7 @@ public final class Conditions {
     }
 
     private static List<Condition> automation(
-            String cluster, Suspensions suspensions, RecoveryStatus recovery) {
+            String cluster, Suspensions suspensions, BackupStatus recovery) {
         var conditions = new ArrayList<Condition>();
         if (!recovery.daemonRunning()) {
             conditions.add(

@@ -19,7 +19,7 @@ import java.util.Optional;
 final class HistoryConditions {
     private HistoryConditions() {}
 
-    static List<Condition> of(StoredClusterState state, ClusterView view, RecoveryStatus recovery)
+    static List<Condition> of(StoredClusterState state, ClusterView view, BackupStatus recovery)
             throws IOException {
         var recorded = CurrentLineage.read(state);
         if (recorded.isEmpty()) {
@@ -85,7 +85,7 @@ final class HistoryConditions {
 
     /// Finds a loss that no backup has recorded yet. A member without quorum may only be behind.
     private static Optional<Point> lostSinceBackup(
-            StoredClusterState state, ClusterView view, String lineage, RecoveryStatus recovery)
+            StoredClusterState state, ClusterView view, String lineage, BackupStatus recovery)
             throws IOException {
         // What was stored after the probe may be ahead of it. A running archiver records the loss
         // itself.

@@ -50,7 +50,7 @@ public record Incident(
                     Type.RPO_MISSED);
 
     /// What is known beyond the conditions.
-    public record Context(ClusterView view, RecoveryStatus recovery) {}
+    public record Context(ClusterView view, BackupStatus recovery) {}
 
     /// Groups conditions by their cause, most severe first.
     public static List<Incident> of(List<Condition> conditions, Optional<Context> context) {

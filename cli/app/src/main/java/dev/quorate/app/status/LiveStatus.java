@@ -56,14 +56,14 @@ public record LiveStatus(AppContext app, StatusService statuses, Probes probes) 
 
     /// Returns the names of the clusters, except those that are known to be destroyed or forgotten.
     public List<String> names() throws IOException {
-        return app.stateDirectory().clusters().stream()
+        return app.managerState().clusters().stream()
                 .filter(name -> lifecycle(name) != State.DESTROYED)
                 .toList();
     }
 
     private State lifecycle(String name) {
         try {
-            var state = app.stateDirectory().cluster(name);
+            var state = app.managerState().cluster(name);
             return state.isPresent() ? state.get().record().state() : State.DESTROYED;
         } catch (OperatorException | IOException unreadable) {
             // The entry of the cluster reports the error.

@@ -112,7 +112,7 @@ public record StatusService(AppContext app) {
                             diagnosis.stopped(),
                             incomplete.filter(_ -> operation.isEmpty()).map(Refuse::remedy));
         }
-        var recovery = RecoveryStatus.of(cluster, app.clock());
+        var recovery = BackupStatus.of(cluster, app.clock());
         var store = ActiveConditions.store(cluster.state()).filter(_ -> recovery.daemonRunning());
         var conditions =
                 Conditions.of(cluster.state(), view, recovery, certificates, store, diagnosis);
@@ -138,7 +138,7 @@ public record StatusService(AppContext app) {
                 view.membership().map(Membership::confirmed).orElse(false),
                 MemberStatus.of(view, diagnosis.stopped()),
                 new ClusterStatus.BackupTarget(
-                        ClusterStore.address(app.stateDirectory(), cluster).toString(),
+                        ClusterStore.address(app.managerState(), cluster).toString(),
                         !cluster.spec().backup().recipients().isEmpty(),
                         StoreCondition.inventory(cluster.state(), cluster.spec())
                                 .map(StoreInventory::protection)
@@ -220,7 +220,7 @@ public record StatusService(AppContext app) {
     public List<ClusterSummary> list(boolean includeDestroyed, ProgressListener progress)
             throws IOException, InterruptedException {
         var clusters = new ArrayList<ClusterSummary>();
-        for (var name : app.stateDirectory().clusters()) {
+        for (var name : app.managerState().clusters()) {
             try (var cluster = app.clusters().open(name)) {
                 var state = cluster.record().state();
                 var version =
@@ -251,7 +251,7 @@ public record StatusService(AppContext app) {
     /// Returns the status of the daemon. A cluster with unreadable files causes a warning and does
     /// not hide the others.
     public DaemonStatus daemon(ProgressListener progress) throws IOException {
-        var directory = app.stateDirectory();
+        var directory = app.managerState();
         // One request replaces several for each cluster.
         directory.stateStore().cache();
         var daemons =

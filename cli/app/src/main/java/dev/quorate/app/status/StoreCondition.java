@@ -42,7 +42,7 @@ final class StoreCondition {
     }
 
     /// Gives a new cluster an hour for its first backup.
-    static Optional<Condition> noRestorePoint(StoredClusterState state, RecoveryStatus recovery)
+    static Optional<Condition> noRestorePoint(StoredClusterState state, BackupStatus recovery)
             throws IOException {
         var overdue =
                 recovery.nextRun(JobType.SNAPSHOT).isPresent()

@@ -114,12 +114,12 @@ public record DaemonInstaller(AppContext app) {
 
         var clusters = new ArrayList<String>();
         var usesS3 = false;
-        for (var name : app.stateDirectory().clusters()) {
+        for (var name : app.managerState().clusters()) {
             try (var cluster = app.open(name)) {
                 if (cluster.record().state() != State.DESTROYED) {
                     clusters.add(name);
                     usesS3 |=
-                            ClusterStore.address(app.stateDirectory(), cluster)
+                            ClusterStore.address(app.managerState(), cluster)
                                             instanceof StoreAddress.S3
                                     || cluster.spec().backup().secondary().orElse(null)
                                             instanceof StoreAddress.S3;
@@ -133,7 +133,7 @@ public record DaemonInstaller(AppContext app) {
                 clusters,
                 UnitFiles.CREDENTIALS,
                 // Another machine may add a cluster to a shared state at any time.
-                copyCredentials && (usesS3 || app.stateDirectory().stateStore().shared())
+                copyCredentials && (usesS3 || app.managerState().stateStore().shared())
                         ? List.copyOf(awsVariables().keySet())
                         : List.of(),
                 unit,
@@ -206,7 +206,7 @@ public record DaemonInstaller(AppContext app) {
                 && Files.exists(plan.credentialsFile())) {
             for (var name : plan.clusters()) {
                 try (var cluster = app.open(name);
-                        var store = ClusterStore.open(app.stateDirectory(), cluster)) {
+                        var store = ClusterStore.open(app.managerState(), cluster)) {
                     var _ = store.repository().namedSigner();
                 }
             }

@@ -111,13 +111,13 @@ public record Services(AppContext app) {
     }
 
     public InventoryService inventory(Cluster cluster) throws IOException {
-        return new InventoryService(app.stateDirectory(), cluster, app.clock());
+        return new InventoryService(app.managerState(), cluster, app.clock());
     }
 
     public Jobs jobs(ClusterReconciler.Binaries binaries, AgeIdentities identities)
             throws IOException {
         return Jobs.all(
-                app.stateDirectory(),
+                app.managerState(),
                 app.clock(),
                 new DrillJob(app, this::drills, binaries, identities));
     }

@@ -9,7 +9,7 @@ import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.etcd.WatchStream.Change;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -41,7 +41,7 @@ class ActivityRecorderTest {
 
     @BeforeEach
     void start() throws IOException {
-        state = StateDirectory.open(root).clusterDirectory("dev");
+        state = ManagerState.open(root).clusterDirectory("dev");
         Files.createDirectories(state.directory());
         restart();
     }

@@ -2,9 +2,9 @@ package dev.quorate.app.activity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.inventory.RecoveryTimeline;
-import dev.quorate.app.inventory.RecoveryTimeline.Coverage;
-import dev.quorate.app.inventory.RecoveryTimeline.Snapshot;
+import dev.quorate.app.inventory.BackupTimeline;
+import dev.quorate.app.inventory.BackupTimeline.Coverage;
+import dev.quorate.app.inventory.BackupTimeline.Snapshot;
 import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
@@ -18,7 +18,7 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.drill.LatestDrill;
 
 import org.junit.jupiter.api.Test;
@@ -101,7 +101,7 @@ class BackupResultsTest {
                         new Coverage(LINEAGE.text(), day(3), day(3), 50, 60));
         assertThat(listing.gaps())
                 .containsExactly(
-                        new RecoveryTimeline.Gap(
+                        new BackupTimeline.Gap(
                                 LINEAGE.text(),
                                 day(1),
                                 day(3),
@@ -113,7 +113,7 @@ class BackupResultsTest {
 
     @Test
     void keepsDailyResultsAfterPruningAndLogRotation(@TempDir Path root) throws IOException {
-        var state = StateDirectory.open(root).clusterDirectory("dev");
+        var state = ManagerState.open(root).clusterDirectory("dev");
         var runs = state.log("runs.jsonl", JobRun.class);
         runs.append(run("snapshot", 0, JobRun.SUCCEEDED));
         runs.append(run("snapshot", 0, JobRun.FAILED));
@@ -138,7 +138,7 @@ class BackupResultsTest {
 
     @Test
     void retriesFailedScanInTheNextMinute(@TempDir Path root) throws Exception {
-        var state = StateDirectory.open(root).clusterDirectory("dev");
+        var state = ManagerState.open(root).clusterDirectory("dev");
         new RecordFile<>(state.directory().resolve("records/last-drill.json"), LatestDrill.class)
                 .createDirectory()
                 .write(

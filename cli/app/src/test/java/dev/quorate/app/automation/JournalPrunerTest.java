@@ -21,7 +21,7 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalCheckpoint;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -42,7 +42,7 @@ class JournalPrunerTest {
     private static final int DUE = JournalPruner.KEPT + JournalPruner.BATCH_MIN + 1;
     private static final Intent REPAIR = new Intent.Repair();
 
-    @TempDir private Path home;
+    @TempDir private Path stateRoot;
 
     private StoredClusterState state;
     private Journal journal;
@@ -55,7 +55,7 @@ class JournalPrunerTest {
 
     @BeforeEach
     void createCluster() throws IOException {
-        state = StateDirectory.open(home).newCluster("c");
+        state = ManagerState.open(stateRoot).newCluster("c");
         journal = state.journal();
         var steps = new ArrayList<PlanStep>();
         for (var i = 1; i <= 3; i++) {

@@ -10,7 +10,7 @@ import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,12 +29,12 @@ import java.util.Set;
 /// Tests opening a directory store that is empty.
 class ClusterStoreTest {
     @TempDir private Path root;
-    private StateDirectory stateDirectory;
+    private ManagerState stateDirectory;
     private Cluster cluster;
 
     @BeforeEach
     void prepare() throws IOException {
-        stateDirectory = StateDirectory.open(root.resolve("home"));
+        stateDirectory = ManagerState.open(root.resolve("home"));
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, root.resolve("data"));

@@ -21,11 +21,11 @@ import java.util.Optional;
 
 /// Tests the reading of `daemon.yaml`.
 class DaemonConfigTest {
-    @TempDir Path home;
+    @TempDir Path stateRoot;
 
     private DaemonConfig read(String text) throws IOException {
-        Files.writeString(home.resolve("daemon.yaml"), text);
-        return DaemonConfig.read(home);
+        Files.writeString(stateRoot.resolve("daemon.yaml"), text);
+        return DaemonConfig.read(stateRoot);
     }
 
     @Test
@@ -51,7 +51,7 @@ class DaemonConfigTest {
         var given =
                 new DaemonOptions(
                         Optional.empty(), List.of("/a \"b"), Optional.empty(), Optional.empty());
-        var file = home.resolve("daemon.yaml");
+        var file = stateRoot.resolve("daemon.yaml");
 
         assertThat(config.edited(file, given.or(config.options())))
                 .contains("# Site\nlabels: {site: a}\nlisten: off\nidentities: [\"/a \\\"b\"]\n");
@@ -61,7 +61,7 @@ class DaemonConfigTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "# nothing yet\n", "---\n"})
     void emptyFileConfiguresNothing(String text) throws IOException {
-        assertThat(read(text)).isEqualTo(DaemonConfig.read(home.resolve("missing")));
+        assertThat(read(text)).isEqualTo(DaemonConfig.read(stateRoot.resolve("missing")));
     }
 
     @ParameterizedTest
@@ -90,7 +90,7 @@ class DaemonConfigTest {
 
         assertThat(error.failure()).isEqualTo(Failure.BAD_INPUT);
         assertThat(error.problem())
-                .startsWith(home.resolve("daemon.yaml") + ":2:")
+                .startsWith(stateRoot.resolve("daemon.yaml") + ":2:")
                 .contains(message)
                 .doesNotContain("s3cret");
     }

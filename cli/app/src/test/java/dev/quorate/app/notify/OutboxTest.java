@@ -31,7 +31,7 @@ class OutboxTest {
     private static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
     private static final InstantSource CLOCK = InstantSource.fixed(NOON);
 
-    @TempDir Path home;
+    @TempDir Path stateRoot;
 
     private Outbox outbox() {
         return outbox("! test -e down");
@@ -40,7 +40,8 @@ class OutboxTest {
     private Outbox outbox(String accepts) {
         var script = "cd \"$0\" && " + accepts + " && echo \"$QUORATE_ALERT\" >>sent";
         return new Outbox(
-                home, new Channel.Command(List.of("/bin/sh", "-c", script, home.toString())));
+                stateRoot,
+                new Channel.Command(List.of("/bin/sh", "-c", script, stateRoot.toString())));
     }
 
     private static void update(Outbox outbox, String cluster, String... members) {
@@ -69,18 +70,18 @@ class OutboxTest {
 
     private List<String> deliver(Outbox outbox) throws Exception {
         outbox.deliver(CLOCK);
-        return Files.readAllLines(home.resolve("sent"));
+        return Files.readAllLines(stateRoot.resolve("sent"));
     }
 
     @Test
     void keepsTheOrderAcrossAnOutageAndARestart() throws Exception {
-        Files.createFile(home.resolve("down"));
+        Files.createFile(stateRoot.resolve("down"));
         var first = outbox();
         update(first, "dev", "a");
         update(first, "prod", "a");
         update(first, "dev", "b");
         assertThatIOException().isThrownBy(() -> first.deliver(CLOCK));
-        Files.delete(home.resolve("down"));
+        Files.delete(stateRoot.resolve("down"));
 
         assertThat(deliver(outbox()))
                 .containsExactly(
@@ -105,7 +106,7 @@ class OutboxTest {
 
     @Test
     void deliversWhileTheQueueCannotBeStoredAndStoresItLater() throws Exception {
-        var inTheWay = Files.createFile(home.resolve("outbox"));
+        var inTheWay = Files.createFile(stateRoot.resolve("outbox"));
         var outbox = outbox();
         update(outbox, "dev", "a");
         assertThat(deliver(outbox)).containsExactly("[firing] dev: a");
@@ -129,7 +130,7 @@ class OutboxTest {
 
     @Test
     void fullQueueKeepsTheLastStateOfEachAlert() throws Exception {
-        var inTheWay = Files.createFile(home.resolve("outbox"));
+        var inTheWay = Files.createFile(stateRoot.resolve("outbox"));
         var outbox = outbox();
         update(outbox, "prod", "old");
         for (var i = 0; i < Outbox.PENDING_MAX / 2 + 2; i++) {
@@ -155,7 +156,7 @@ class OutboxTest {
 
         assertThatIOException().isThrownBy(() -> outbox.deliver(CLOCK));
 
-        assertThat(home.resolve("sent")).hasContent("[firing] dev: b");
+        assertThat(stateRoot.resolve("sent")).hasContent("[firing] dev: b");
         assertThat(outbox.pending())
                 .extracting(Alert::status)
                 .containsExactly("firing", "resolved");
@@ -189,7 +190,7 @@ class OutboxTest {
         server.start();
         try {
             var url = ReceiverUrl.parse("http://127.0.0.1:" + server.getAddress().getPort());
-            var outbox = new Outbox(home, new Channel.Alertmanager(url));
+            var outbox = new Outbox(stateRoot, new Channel.Alertmanager(url));
             update(outbox, "dev", "a", "b");
 
             assertThatIOException()
@@ -203,7 +204,7 @@ class OutboxTest {
     }
 
     private Path file() throws IOException {
-        try (var files = Files.list(home.resolve("outbox"))) {
+        try (var files = Files.list(stateRoot.resolve("outbox"))) {
             return files.findFirst().orElseThrow();
         }
     }

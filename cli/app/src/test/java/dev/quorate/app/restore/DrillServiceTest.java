@@ -84,8 +84,8 @@ public class DrillServiceTest {
         state.register("dev");
         var app = state.app();
         try (var cluster = app.clusters().open("dev");
-                var scope = BackupScope.openConfigured(app.stateDirectory(), cluster)) {
-            Files.move(app.stateDirectory().store(), directory.resolve("away"));
+                var scope = BackupScope.openConfigured(app.managerState(), cluster)) {
+            Files.move(app.managerState().store(), directory.resolve("away"));
 
             assertThatThrownBy(() ->
                             new Services(app).drills(scope).save(drill(100, 9, Optional.empty())))

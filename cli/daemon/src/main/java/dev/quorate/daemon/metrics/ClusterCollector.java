@@ -5,11 +5,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.ActiveConditions;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Conditions;
 import dev.quorate.app.status.Incident;
 import dev.quorate.app.status.LiveStatus;
-import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.backup.status.ArchiverStatus;
@@ -269,7 +269,7 @@ public final class ClusterCollector implements ReconcileListener {
                                         Optional.of(
                                                 new Incident.Context(
                                                         last.view(),
-                                                        RecoveryStatus.of(
+                                                        BackupStatus.of(
                                                                 state, last.spec(), true, clock))),
                                 Optional.empty()));
     }
@@ -278,9 +278,7 @@ public final class ClusterCollector implements ReconcileListener {
         return lastProbe()
                 .flatMap(last ->
                         read(
-                                () ->
-                                        conditions(
-                                                RecoveryStatus.of(state, last.spec(), true, clock)),
+                                () -> conditions(BackupStatus.of(state, last.spec(), true, clock)),
                                 Optional.empty()));
     }
 
@@ -328,7 +326,7 @@ public final class ClusterCollector implements ReconcileListener {
                 .map(Condition::message);
     }
 
-    private Optional<List<Condition>> conditions(RecoveryStatus recovery) throws IOException {
+    private Optional<List<Condition>> conditions(BackupStatus recovery) throws IOException {
         // Until the first probe of the store has finished, the previous daemon's result applies.
         var probed = store();
         var failure =
@@ -345,13 +343,13 @@ public final class ClusterCollector implements ReconcileListener {
 
     private ClusterSample.Stored stored() {
         var now = clock.instant();
-        Optional<RecoveryStatus> recovery =
+        Optional<BackupStatus> recovery =
                 lastProbe()
                         .flatMap(probe ->
                                 read(
                                         () ->
                                                 Optional.of(
-                                                        RecoveryStatus.of(
+                                                        BackupStatus.of(
                                                                 state, probe.spec(), true, clock)),
                                         Optional.empty()));
         return new ClusterSample.Stored(

@@ -1,8 +1,8 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.app.automation.StoreProbeResult;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
@@ -46,13 +46,13 @@ record ClusterSample(
     /// @param store the result of the last backup store probe
     record Stored(
             Instant at,
-            Optional<RecoveryStatus> recovery,
+            Optional<BackupStatus> recovery,
             Optional<RepositorySummary> summary,
             Optional<LatestDrill> drill,
             Optional<Suspensions> suspensions,
             Optional<StoreProbeResult> store) {
         List<Schedule> schedules() {
-            return recovery.map(RecoveryStatus::schedules).orElse(List.of());
+            return recovery.map(BackupStatus::schedules).orElse(List.of());
         }
     }
 

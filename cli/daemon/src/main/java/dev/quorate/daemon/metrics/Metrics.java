@@ -174,7 +174,7 @@ public final class Metrics implements LiveStatus.Probes {
             var own = series.with("cluster", name);
             new ClusterMetrics(sample, own).collect();
             new StateMetrics(sample, own).collect();
-            new RecoveryMetrics(sample, own).collect();
+            new BackupMetrics(sample, own).collect();
         });
         return series.snapshots();
     }

@@ -4,7 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
-import dev.quorate.app.inventory.RecoveryTimeline;
+import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.web.pages.Frame.Link;
 import dev.quorate.web.pages.Lane.Box;
 import dev.quorate.web.pages.Lane.Point;
@@ -188,7 +188,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
         return bucket.writes().map(Writes::peakDeletes).orElse(0L);
     }
 
-    List<Lane> recovery(RecoveryTimeline timeline) {
+    List<Lane> recovery(BackupTimeline timeline) {
         return List.of(
                 puts(),
                 deletes(),
@@ -198,7 +198,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                 lineages(timeline));
     }
 
-    private Lane coverage(RecoveryTimeline timeline) {
+    private Lane coverage(BackupTimeline timeline) {
         var lane = new Lane("Archive", List.of());
         for (var covered : timeline.coverage()) {
             span(lane, covered.from(), covered.to(), "area ok", "");
@@ -240,11 +240,11 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
         return lane;
     }
 
-    private Lane snapshots(RecoveryTimeline timeline) {
+    private Lane snapshots(BackupTimeline timeline) {
         return points(
                 "Snapshots",
                 timeline.snapshots(),
-                RecoveryTimeline.Snapshot::takenAt,
+                BackupTimeline.Snapshot::takenAt,
                 each ->
                         new Point(
                                 x(each.takenAt()),
@@ -257,11 +257,11 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                                 planUrl(each.takenAt())));
     }
 
-    private Lane drills(RecoveryTimeline timeline) {
+    private Lane drills(BackupTimeline timeline) {
         return points(
                 "Drills",
                 timeline.drills(),
-                RecoveryTimeline.Drill::at,
+                BackupTimeline.Drill::at,
                 each ->
                         new Point(
                                 x(each.at()),
@@ -297,7 +297,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
         return lane;
     }
 
-    private Lane lineages(RecoveryTimeline timeline) {
+    private Lane lineages(BackupTimeline timeline) {
         var lane = new Lane("Lineage", List.of());
         timeline.lineages()
                 .forEach(lineage ->

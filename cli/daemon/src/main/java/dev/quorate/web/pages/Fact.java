@@ -2,10 +2,10 @@ package dev.quorate.web.pages;
 
 import dev.quorate.Text;
 import dev.quorate.app.activity.KeyUsage;
-import dev.quorate.app.activity.RecoveryPlan;
+import dev.quorate.app.activity.RestoreAdvice;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.Condition.Type;
-import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.manager.spec.ManagedSpec;
 
 import java.time.Duration;
@@ -68,7 +68,7 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
         return facts;
     }
 
-    static List<Fact> plan(RecoveryPlan.Point point) {
+    static List<Fact> plan(RestoreAdvice.Point point) {
         return List.of(
                 new Fact(
                         "Restore point",
@@ -175,7 +175,7 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                 .markedFor(status, Type.ARCHIVE_FAILING);
     }
 
-    private static Fact snapshot(RecoveryStatus recovery) {
+    private static Fact snapshot(BackupStatus recovery) {
         return recovery.newest()
                 .map(newest ->
                         new Fact(

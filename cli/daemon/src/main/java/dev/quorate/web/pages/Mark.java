@@ -1,7 +1,7 @@
 package dev.quorate.web.pages;
 
 import dev.quorate.app.activity.BackupDay;
-import dev.quorate.app.inventory.RecoveryTimeline;
+import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.MemberStatus;
 
@@ -36,7 +36,7 @@ enum Mark {
         this.color = color;
     }
 
-    static Mark of(RecoveryTimeline.Snapshot snapshot) {
+    static Mark of(BackupTimeline.Snapshot snapshot) {
         return switch (snapshot.level()) {
             case "corrupt" -> BAD;
             case String _ when snapshot.suspect() -> WARNING;
@@ -47,7 +47,7 @@ enum Mark {
         };
     }
 
-    static Mark of(RecoveryTimeline.Drill drill) {
+    static Mark of(BackupTimeline.Drill drill) {
         return drill.problem().isEmpty() ? OK : BAD;
     }
 

@@ -5,7 +5,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.cluster.OperationService;
-import dev.quorate.app.inventory.RecoveryTimeline;
+import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.web.Handler;
 import dev.quorate.web.Request;
@@ -174,14 +174,13 @@ public record Pages(
                         activity.keys(entry.name())));
     }
 
-    private Chart chart(LiveStatus.Entry entry, RecoveryTimeline timeline, Request request)
+    private Chart chart(LiveStatus.Entry entry, BackupTimeline timeline, Request request)
             throws IOException {
         var oldest =
                 Stream.concat(
                                 entry.status().stream()
                                         .map(status -> status.protection().createdAt()),
-                                timeline.snapshots().stream()
-                                        .map(RecoveryTimeline.Snapshot::takenAt))
+                                timeline.snapshots().stream().map(BackupTimeline.Snapshot::takenAt))
                         .min(Comparator.naturalOrder());
         var range = TimeRange.of(request, now(), oldest);
         return new Chart(

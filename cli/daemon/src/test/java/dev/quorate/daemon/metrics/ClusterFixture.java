@@ -28,7 +28,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -48,7 +48,7 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
     static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
     static ClusterFixture in(Path root, String name) throws IOException {
-        var state = StateDirectory.open(root).newCluster(name);
+        var state = ManagerState.open(root).newCluster(name);
         var spec =
                 new LocalClusterSpec(
                                 (count, _) ->

@@ -12,9 +12,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.TestState;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.KeyUsage;
-import dev.quorate.app.activity.RecoveryPlan;
+import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.BackupContents;
-import dev.quorate.app.inventory.RecoveryTimeline;
+import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.status.ClusterSummary;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.app.wiring.Services;
@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 class PagesTest {
     private static final String MARKUP = "/<script>alert(\"x\")</script>";
 
-    @TempDir private Path home;
+    @TempDir private Path stateRoot;
 
     @Test
     void overviewListsProblemsFirst() {
@@ -145,12 +145,12 @@ class PagesTest {
                                         MARKUP + "\u202e", Optional.of(size), Optional.empty())),
                         List.of());
         var plan =
-                new RecoveryPlan(
+                new RestoreAdvice(
                         Optional.empty(),
                         Optional.of(MARKUP),
                         List.of(),
                         List.of(
-                                new RecoveryPlan.Command(
+                                new RestoreAdvice.Command(
                                         "Restore", "quorate restore keys --prefix " + MARKUP)),
                         List.of(MARKUP));
 
@@ -168,7 +168,7 @@ class PagesTest {
     @Test
     void planExplainsHowTheTimeWasResolved() {
         var point =
-                new RecoveryPlan.Point(
+                new RestoreAdvice.Point(
                         "l",
                         7,
                         Optional.empty(),
@@ -179,7 +179,7 @@ class PagesTest {
                         "none",
                         List.of("Noon resolves to revision 7."));
         var plan =
-                new RecoveryPlan(
+                new RestoreAdvice(
                         Optional.of(point), Optional.empty(), List.of(), List.of(), List.of());
 
         assertThat(render("plan", Map.of("plan", plan, "now", NOW)))
@@ -214,11 +214,11 @@ class PagesTest {
         var snapshots =
                 Stream.of("hashkv", "corrupt", "restored")
                         .map(level ->
-                                new RecoveryTimeline.Snapshot(
+                                new BackupTimeline.Snapshot(
                                         level, "l", 1, NOW.minusSeconds(600), level, false, 1))
                         .toList();
         var gap =
-                new RecoveryTimeline.Gap(
+                new BackupTimeline.Gap(
                         "l",
                         NOW.minusSeconds(900),
                         NOW.minusSeconds(600),
@@ -227,7 +227,7 @@ class PagesTest {
                         List.of("compacted"),
                         false);
         var timeline =
-                new RecoveryTimeline(
+                new BackupTimeline(
                         Optional.of(NOW), snapshots, List.of(), List.of(gap), List.of(), List.of());
 
         var html =
@@ -299,7 +299,7 @@ class PagesTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "/recovery", "/keys"})
     void clusterWithoutAProbeHasEveryPage(String page) throws Exception {
-        new TestState(home).register("dev");
+        new TestState(stateRoot).register("dev");
 
         var response = pages().handle(Request.of("/clusters/dev" + page));
 
@@ -312,7 +312,7 @@ class PagesTest {
 
     @Test
     void badAddressesGetAnErrorPage() throws Exception {
-        new TestState(home).register("dev");
+        new TestState(stateRoot).register("dev");
         var pages = pages();
 
         Map.of(
@@ -344,9 +344,9 @@ class PagesTest {
     @CsvSource({"ACTIVE, UNKNOWN", "RESTORING, RESTORING", "BOOTSTRAPPING, BOOTSTRAPPING"})
     void clusterListShowsTheLifecycleStateUnlessActive(ClusterRecord.State state, String shown)
             throws Exception {
-        new TestState(home).register("dev");
-        var app = new TestState(home).app();
-        var files = app.stateDirectory().cluster("dev").orElseThrow();
+        new TestState(stateRoot).register("dev");
+        var app = new TestState(stateRoot).app();
+        var files = app.managerState().cluster("dev").orElseThrow();
         files.write(files.record().in(state));
 
         assertThat(new Services(app).liveStatus(new Metrics("1", app.clock())).summaries())
@@ -355,7 +355,7 @@ class PagesTest {
     }
 
     private Pages pages() {
-        var app = new TestState(home).app();
+        var app = new TestState(stateRoot).app();
         return new Pages(
                 new Services(app).liveStatus(new Metrics("1", app.clock())),
                 new Services(app).activity(AgeIdentities.NONE),

@@ -3,13 +3,13 @@ package dev.quorate.web.pages;
 import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Health;
 import dev.quorate.app.status.Incident;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.MemberStatus;
-import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.app.status.RemediationStatus;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -83,7 +83,7 @@ final class SampleRecords {
                         Optional.empty(),
                         7);
         var recovery =
-                new RecoveryStatus(
+                new BackupStatus(
                         spec,
                         window.start(),
                         true,

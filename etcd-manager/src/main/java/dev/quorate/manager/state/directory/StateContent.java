@@ -42,7 +42,7 @@ record StateContent(Map<String, String> values, Map<String, Map<String, Entry>> 
 
     /// Reads the state that belongs to no cluster, except for the identity.
     static StateContent ofManager(StateStore store) throws IOException {
-        return read(store, List.of(), List.of(StateDirectory.KNOWN_HOSTS));
+        return read(store, List.of(), List.of(ManagerState.KNOWN_HOSTS));
     }
 
     /// @param cluster the cluster's directory in the store

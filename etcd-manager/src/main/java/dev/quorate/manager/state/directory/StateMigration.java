@@ -26,7 +26,7 @@ import java.util.TreeSet;
 ///
 /// @param from the URL of the source
 /// @param to the URL of the target
-public record StateMigration(StateDirectory source, String from, StateDirectory target, String to) {
+public record StateMigration(ManagerState source, String from, ManagerState target, String to) {
     /// Opens a store.
     public interface Opener {
         StateStore open() throws IOException;
@@ -130,7 +130,7 @@ public record StateMigration(StateDirectory source, String from, StateDirectory 
 
     /// Makes the specs and keys that remain in a former state directory copies of the shared ones.
     /// They are then deleted with their cluster, so that a new cluster of that name gets new keys.
-    public static void replaceWithCopies(StateDirectory shared) throws IOException {
+    public static void replaceWithCopies(ManagerState shared) throws IOException {
         for (var key : clusters(shared)) {
             var _ = StateContent.ofCluster(shared.stateStore(), key);
         }
@@ -163,11 +163,11 @@ public record StateMigration(StateDirectory source, String from, StateDirectory 
     }
 
     /// Returns the keys of all clusters, including retired ones.
-    private static TreeSet<String> clusters(StateDirectory state) throws IOException {
+    private static TreeSet<String> clusters(ManagerState state) throws IOException {
         var keys = new TreeSet<String>();
-        state.clusters().forEach(name -> keys.add(StateDirectory.CLUSTERS + "/" + name));
-        for (var uid : state.stateStore().list(StateDirectory.RETIRED)) {
-            var directory = StateDirectory.RETIRED + "/" + uid;
+        state.clusters().forEach(name -> keys.add(ManagerState.CLUSTERS + "/" + name));
+        for (var uid : state.stateStore().list(ManagerState.RETIRED)) {
+            var directory = ManagerState.RETIRED + "/" + uid;
             for (var name : state.stateStore().list(directory)) {
                 if (state.stateStore().exists(directory + "/" + name + "/record.json")) {
                     keys.add(directory + "/" + name);
@@ -177,7 +177,7 @@ public record StateMigration(StateDirectory source, String from, StateDirectory 
         return keys;
     }
 
-    private static StateRecord<ManagerIdentity> identity(StateDirectory state) {
+    private static StateRecord<ManagerIdentity> identity(ManagerState state) {
         return new StateRecord<>(state.stateStore(), ManagerIdentity.KEY, ManagerIdentity.class);
     }
 }

@@ -222,7 +222,7 @@ public final class StoredClusterState implements ClusterState {
             var _ = pki();
         }
         if (!spec.accessibleHosts().isEmpty()) {
-            var _ = store.files(StateDirectory.KNOWN_HOSTS);
+            var _ = store.files(ManagerState.KNOWN_HOSTS);
         }
         var _ = onThisMachine(spec);
     }
@@ -237,7 +237,7 @@ public final class StoredClusterState implements ClusterState {
 
     private Path onThisMachine(Path file) {
         return CREDENTIALS.stream()
-                .filter(name -> file.endsWith(Path.of(StateDirectory.CLUSTERS, name(), name)))
+                .filter(name -> file.endsWith(Path.of(ManagerState.CLUSTERS, name(), name)))
                 .map(name -> store.files(key(name)))
                 .filter(Files::exists)
                 .findFirst()

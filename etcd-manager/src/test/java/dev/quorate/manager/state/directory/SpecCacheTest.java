@@ -27,11 +27,11 @@ class SpecCacheTest {
     @TempDir Path directory;
 
     private Path file;
-    private StateDirectory state;
+    private ManagerState state;
 
     @BeforeEach
     void write() throws IOException {
-        state = StateDirectory.open(directory);
+        state = ManagerState.open(directory);
         file = state.newCluster("dev").specFile();
         write("dev", 1);
     }

@@ -1,10 +1,10 @@
 package dev.quorate.app.automation;
 
-import static dev.quorate.app.automation.ClusterLocks.Assignment.DESTROYED;
-import static dev.quorate.app.automation.ClusterLocks.Assignment.MONITOR;
-import static dev.quorate.app.automation.ClusterLocks.Assignment.NO_DAEMON;
-import static dev.quorate.app.automation.ClusterLocks.Assignment.OTHER_DAEMON;
-import static dev.quorate.app.automation.ClusterLocks.Assignment.RELEASE;
+import static dev.quorate.app.automation.ClusterAssignment.Assignment.DESTROYED;
+import static dev.quorate.app.automation.ClusterAssignment.Assignment.MONITOR;
+import static dev.quorate.app.automation.ClusterAssignment.Assignment.NO_DAEMON;
+import static dev.quorate.app.automation.ClusterAssignment.Assignment.OTHER_DAEMON;
+import static dev.quorate.app.automation.ClusterAssignment.Assignment.RELEASE;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,14 +12,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
-import dev.quorate.app.automation.ClusterLocks.Assignment;
+import dev.quorate.app.automation.ClusterAssignment.Assignment;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.Condition;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.manager.state.file.FileStateStore;
 
@@ -38,10 +38,10 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tests failover between two daemons with real locks, on a clock that the test advances.
-class ClusterLocksTest {
+class ClusterAssignmentTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    @TempDir Path home;
+    @TempDir Path stateRoot;
 
     private long nanos;
     private Optional<String> outage = Optional.empty();
@@ -49,18 +49,18 @@ class ClusterLocksTest {
     private Daemon second;
 
     /// A daemon whose probes report what the test sets.
-    private final class Daemon implements ClusterLocks.Probes {
-        final StateDirectory directory;
+    private final class Daemon implements ClusterAssignment.Probes {
+        final ManagerState directory;
         final DaemonLock registration;
-        final ClusterLocks locks;
+        final ClusterAssignment locks;
         final List<String> probed = new ArrayList<>();
         boolean fit = true;
         Optional<String> problem = Optional.empty();
 
         Daemon(String machine) throws IOException {
-            directory = new StateDirectory(home.resolve(machine), sharedStore());
+            directory = new ManagerState(stateRoot.resolve(machine), sharedStore());
             registration = DaemonLock.acquire(directory);
-            locks = new ClusterLocks(directory, this, () -> nanos);
+            locks = new ClusterAssignment(directory, this, () -> nanos);
         }
 
         @Override
@@ -99,7 +99,7 @@ class ClusterLocksTest {
     }
 
     private StateStore sharedStore() throws IOException {
-        var files = FileStateStore.open(home.resolve("state"));
+        var files = FileStateStore.open(stateRoot.resolve("state"));
         return (StateStore)
                 Proxy.newProxyInstance(
                         getClass().getClassLoader(),

@@ -1,7 +1,7 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.app.automation.StoreProbeResult;
-import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.LatestBackup;
@@ -15,7 +15,7 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /// Defines the metrics for RPO, the backup store, scheduled jobs and drills.
-record RecoveryMetrics(ClusterSample sample, Series series) {
+record BackupMetrics(ClusterSample sample, Series series) {
     void collect() {
         var stored = sample.stored();
         stored.recovery().ifPresent(this::recovery);
@@ -51,7 +51,7 @@ record RecoveryMetrics(ClusterSample sample, Series series) {
                 objectives.flatMap(ObjectiveSettings::rto).map(Duration::toSeconds));
     }
 
-    private void recovery(RecoveryStatus recovery) {
+    private void recovery(BackupStatus recovery) {
         series.gauge(
                 "quorate_rpo_seconds",
                 "Current RPO: how far back writes would be lost if the cluster were lost now; the"

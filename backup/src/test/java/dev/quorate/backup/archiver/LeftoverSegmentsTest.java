@@ -43,7 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Tests recovery of the spool after a crash, including when the store's listing is incomplete.
-class SpoolRecoveryTest {
+class LeftoverSegmentsTest {
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     private static final SigningKey KEY = SigningKey.create();
 
@@ -149,7 +149,7 @@ class SpoolRecoveryTest {
         Files.delete(hidden.file());
 
         var last =
-                new SpoolRecovery(spool, KEY.verifyingKey())
+                new LeftoverSegments(spool, KEY.verifyingKey())
                         .take(LINEAGE, Optional.of(shown.segment()), ChainKey.NONE);
         publishAll();
 
@@ -169,7 +169,7 @@ class SpoolRecoveryTest {
         Files.delete(others.file());
 
         var last =
-                new SpoolRecovery(spool, KEY.verifyingKey())
+                new LeftoverSegments(spool, KEY.verifyingKey())
                         .take(LINEAGE, Optional.of(others.segment()), ChainKey.NONE);
         publishAll();
 
@@ -187,7 +187,7 @@ class SpoolRecoveryTest {
         Files.delete(lost.file());
 
         var last =
-                new SpoolRecovery(spool, KEY.verifyingKey())
+                new LeftoverSegments(spool, KEY.verifyingKey())
                         .take(LINEAGE, Optional.of(shown.segment()), ChainKey.NONE);
         publishAll();
 
@@ -347,7 +347,7 @@ class SpoolRecoveryTest {
         store.close();
         open("another");
 
-        var left = new SpoolRecovery(spool, KEY.verifyingKey());
+        var left = new LeftoverSegments(spool, KEY.verifyingKey());
         assertThat(left.elsewhere(LINEAGE, ChainKey.NONE, Set.of(20L), Instant.EPOCH)).isEmpty();
         assertThat(left.elsewhere(LINEAGE, ChainKey.NONE, Set.of(), Instant.EPOCH))
                 .hasValueSatisfying(snapshot -> assertThat(snapshot.last()).isEqualTo(20));

@@ -15,11 +15,11 @@ import java.time.Duration;
 ///
 /// A plan is useful only while no other operation is changing the cluster. The daemon's lock is
 /// ignored, because the daemon releases it when a confirmed command asks for it.
-public final class OperationLock {
+public final class OperationWait {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    private OperationLock() {}
+    private OperationWait() {}
 
     /// Returns once the lock is free.
     ///
@@ -52,7 +52,7 @@ public final class OperationLock {
     public static void awaitFree(
             AppContext app, String name, Duration timeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        if (app.stateDirectory().cluster(name).isPresent()) {
+        if (app.managerState().cluster(name).isPresent()) {
             try (var cluster = app.clusters().open(name)) {
                 awaitFree(cluster, timeout, progress);
             }

@@ -34,7 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// of this machine. By default, the store is the same directory.
 ///
 /// State that a newer version has written can be read but not written.
-public final class StateDirectory {
+public final class ManagerState {
     /// The key of the file with the SSH host keys that `host trust` recorded.
     public static final String KNOWN_HOSTS = "known_hosts";
 
@@ -58,7 +58,7 @@ public final class StateDirectory {
     private volatile Optional<ManagerIdentity> identity;
 
     /// @param root the directory for the files of this machine
-    public StateDirectory(Path root, StateStore store) throws IOException {
+    public ManagerState(Path root, StateStore store) throws IOException {
         this.root = root;
         this.store = store;
         this.identity = identity(ManagerIdentity.KEY).readEssential();
@@ -68,8 +68,8 @@ public final class StateDirectory {
     /// created by the first write.
     ///
     /// @throws OperatorException if this user may not read it
-    public static StateDirectory open(Path root) throws IOException {
-        return new StateDirectory(root, FileStateStore.open(root));
+    public static ManagerState open(Path root) throws IOException {
+        return new ManagerState(root, FileStateStore.open(root));
     }
 
     private StateRecord<ManagerIdentity> identity(String key) {
@@ -92,7 +92,7 @@ public final class StateDirectory {
     }
 
     /// Returns this state unless `state migrate` has moved it or is still filling it.
-    public StateDirectory requireCurrent() {
+    public ManagerState requireCurrent() {
         identity.ifPresent(found -> found.requireCurrent(store));
         return this;
     }
@@ -160,7 +160,7 @@ public final class StateDirectory {
             }
             // One planted key must not stop every daemon.
             if (forgedDaemons.size() < WARNINGS_MAX && forgedDaemons.add(id)) {
-                LoggerFactory.getLogger(StateDirectory.class)
+                LoggerFactory.getLogger(ManagerState.class)
                         .warn("ignoring a daemon's registration: {}", failed.problem());
             }
             return Optional.empty();
@@ -192,12 +192,12 @@ public final class StateDirectory {
     }
 
     /// Returns the state directories of running and killed drills.
-    public List<StateDirectory> drillDirectories() throws IOException {
+    public List<ManagerState> drillDirectories() throws IOException {
         var drills = root.resolve("drills");
         if (!Files.isDirectory(drills)) {
             return List.of();
         }
-        var directories = new ArrayList<StateDirectory>();
+        var directories = new ArrayList<ManagerState>();
         try (var places = Files.newDirectoryStream(drills, Files::isDirectory)) {
             for (var place : places) {
                 directories.add(open(place));

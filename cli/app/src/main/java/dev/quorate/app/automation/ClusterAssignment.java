@@ -16,7 +16,7 @@ import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.directory.StateDirectory;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -42,8 +42,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// and after a longer delay if it cannot do all of the cluster's work. It asks for an idle cluster
 /// whose work it can do if the other daemon fails at that work, or has at least two clusters more.
 /// One thread calls [#count] and [#assign].
-public final class ClusterLocks {
-    private static final Logger LOG = LoggerFactory.getLogger(ClusterLocks.class);
+public final class ClusterAssignment {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterAssignment.class);
     private static final String COMMAND = "daemon run";
 
     /// Gives a daemon with fewer clusters the time to probe a free cluster and take it.
@@ -71,7 +71,7 @@ public final class ClusterLocks {
 
     private static final Duration BALANCE_PROBE_AGE = Duration.ofMinutes(1);
 
-    private final StateDirectory directory;
+    private final ManagerState directory;
     private final Probes probes;
     private final MonotonicClock clock;
     private final Map<String, Owned> owned = new ConcurrentHashMap<>();
@@ -104,14 +104,14 @@ public final class ClusterLocks {
     /// What this daemon does with a cluster.
     public enum Assignment {
         MONITOR,
-        /// Stop its workers, and then call [ClusterLocks#release].
+        /// Stop its workers, and then call [ClusterAssignment#release].
         RELEASE,
         OTHER_DAEMON,
         NO_DAEMON,
         DESTROYED
     }
 
-    public ClusterLocks(StateDirectory directory, Probes probes, MonotonicClock clock) {
+    public ClusterAssignment(ManagerState directory, Probes probes, MonotonicClock clock) {
         this.directory = directory;
         this.probes = probes;
         this.clock = clock;

@@ -3,8 +3,8 @@ package dev.quorate.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.ResultJson;
+import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tests how `cluster status` reports backups, archiving and the recovery window.
-class RecoveryStatusTest {
+class BackupStatusTest {
     @TempDir private Path directory;
 
     /// After a mass deletion every hourly snapshot is suspect, and a restore skips it.
@@ -57,7 +57,7 @@ class RecoveryStatusTest {
                             .formatted(newest, suspect, good));
 
             var recovery =
-                    RecoveryStatus.of(
+                    BackupStatus.of(
                             cluster, InstantSource.fixed(newest.plus(Duration.ofMinutes(5))));
 
             assertThat(recovery.objectiveMissed()).isEqualTo(suspect);
@@ -98,7 +98,7 @@ class RecoveryStatusTest {
                             "the store does not answer");
 
             var recovery =
-                    new RecoveryStatus(
+                    new BackupStatus(
                             cluster.spec(),
                             now,
                             true,
@@ -128,9 +128,9 @@ class RecoveryStatusTest {
             ArchiverHeartbeat.write(
                     cluster.state(), archiver(Optional.empty(), Optional.of(mark)), "", mark);
             var times = List.of(start, start.plusSeconds(60)).iterator();
-            assertThat(RecoveryStatus.of(cluster, times::next).rpo()).isZero();
+            assertThat(BackupStatus.of(cluster, times::next).rpo()).isZero();
             // A mark that is still in the future comes from a clock that ran ahead.
-            assertThat(RecoveryStatus.of(cluster, InstantSource.fixed(start)).rpo())
+            assertThat(BackupStatus.of(cluster, InstantSource.fixed(start)).rpo())
                     .isEqualTo(Duration.ofHours(1));
         }
     }
@@ -159,7 +159,7 @@ class RecoveryStatusTest {
                             "file:///store");
 
             var recovery =
-                    new RecoveryStatus(
+                    new BackupStatus(
                             cluster.spec(),
                             now,
                             true,
@@ -190,14 +190,14 @@ class RecoveryStatusTest {
             for (var known : List.of(Optional.<LineageId>empty(), lineage, lineage)) {
                 ArchiverHeartbeat.write(
                         cluster.state(), archiver(known, Optional.empty()), "", now.instant());
-                assertThat(RecoveryStatus.of(cluster, now).rpo()).hasSeconds(4);
-                assertThat(RecoveryStatus.of(cluster, now).restorable()).contains("revision 9 (");
+                assertThat(BackupStatus.of(cluster, now).rpo()).hasSeconds(4);
+                assertThat(BackupStatus.of(cluster, now).restorable()).contains("revision 9 (");
             }
 
             var other = Optional.of(new LineageId("00000000000000c1-bb"));
             ArchiverHeartbeat.write(
                     cluster.state(), archiver(other, Optional.empty()), "", now.instant());
-            assertThat(RecoveryStatus.of(cluster, now).rpo()).isGreaterThan(Duration.ofHours(5));
+            assertThat(BackupStatus.of(cluster, now).rpo()).isGreaterThan(Duration.ofHours(5));
         }
     }
 

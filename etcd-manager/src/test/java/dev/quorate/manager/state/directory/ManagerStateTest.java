@@ -22,14 +22,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 
-class StateDirectoryTest {
+class ManagerStateTest {
     @TempDir private Path directory;
 
     @Test
     void missingDirectoryReadsAsEmptyAndIsNotCreated() throws IOException {
         var root = directory.resolve("state/quorate");
 
-        var stateDirectory = StateDirectory.open(root);
+        var stateDirectory = ManagerState.open(root);
 
         assertThat(stateDirectory.clusters()).isEmpty();
         assertThat(stateDirectory.cluster("dev")).isEmpty();
@@ -40,21 +40,21 @@ class StateDirectoryTest {
     @Test
     void firstWriteCreatesDirectoryWithStableIdentity() throws IOException {
         var root = directory.resolve("state/quorate");
-        var stateDirectory = StateDirectory.open(root);
+        var stateDirectory = ManagerState.open(root);
 
         try (var _ = stateDirectory.lock()) {
             assertThat(root.resolve("instance.json")).exists();
         }
 
         assertThat(stateDirectory.managerUid())
-                .isEqualTo(StateDirectory.open(root).managerUid())
-                .isEqualTo(StateDirectory.open(root).managerUid());
+                .isEqualTo(ManagerState.open(root).managerUid())
+                .isEqualTo(ManagerState.open(root).managerUid());
     }
 
     @Test
     void instancesOpenedBeforeCreationShareIdentity() throws IOException {
-        var one = StateDirectory.open(directory.resolve("home"));
-        var other = StateDirectory.open(directory.resolve("home"));
+        var one = ManagerState.open(directory.resolve("home"));
+        var other = ManagerState.open(directory.resolve("home"));
 
         assertThat(one.managerUid()).isEqualTo(other.managerUid());
     }
@@ -66,12 +66,12 @@ class StateDirectoryTest {
 
     @Test
     void directoryOfNewerVersionIsReadOnly() throws IOException {
-        var cluster = StateDirectory.open(directory).newCluster("dev");
+        var cluster = ManagerState.open(directory).newCluster("dev");
         cluster.locks().take(Role.OPERATION, "cluster create dev", "ann").close();
         Files.writeString(
                 directory.resolve("instance.json"), "{\"format\": 2, \"managerUid\": \"x\"}");
 
-        var stateDirectory = StateDirectory.open(directory);
+        var stateDirectory = ManagerState.open(directory);
 
         assertThat(stateDirectory.managerUid()).isEqualTo("x");
         assertThat(cluster.writable()).isFalse();
@@ -95,7 +95,7 @@ class StateDirectoryTest {
         assumeTrue(!Files.isReadable(stateDirectory), "needs an unprivileged user");
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> StateDirectory.open(stateDirectory))
+                .isThrownBy(() -> ManagerState.open(stateDirectory))
                 .withMessageContaining("belongs to " + Files.getOwner(stateDirectory).getName());
     }
 
@@ -109,7 +109,7 @@ class StateDirectoryTest {
     /// Read-only commands need scratch space too.
     @Test
     void directoriesCreatedByRootBelongToOwner() throws IOException {
-        var stateDirectory = StateDirectory.open(directory.resolve("home"));
+        var stateDirectory = ManagerState.open(directory.resolve("home"));
         var cluster = stateDirectory.newCluster("dev");
         var another = another();
         Files.setOwner(stateDirectory.root(), another);
@@ -121,7 +121,7 @@ class StateDirectoryTest {
 
     @Test
     void directoryOfAnotherUserIsReadOnly() throws IOException {
-        var stateDirectory = StateDirectory.open(directory.resolve("home"));
+        var stateDirectory = ManagerState.open(directory.resolve("home"));
         var cluster = stateDirectory.newCluster("dev");
         cluster.locks().take(Role.OPERATION, "cluster create dev", "ann").close();
         var another = another();
@@ -163,6 +163,6 @@ class StateDirectoryTest {
         Files.createDirectories(directory.resolve("retired/dev"));
         Files.writeString(directory.resolve("retired/dev/record.json"), "{}");
 
-        assertThat(StateDirectory.open(directory).cluster(name)).isEmpty();
+        assertThat(ManagerState.open(directory).cluster(name)).isEmpty();
     }
 }

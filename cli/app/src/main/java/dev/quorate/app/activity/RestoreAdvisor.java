@@ -4,7 +4,7 @@ import static dev.quorate.app.ProgressListener.NONE;
 
 import dev.quorate.Text;
 import dev.quorate.app.activity.MinuteFile.Minute;
-import dev.quorate.app.activity.RecoveryPlan.Command;
+import dev.quorate.app.activity.RestoreAdvice.Command;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.backup.KeyHistoryService;
@@ -28,8 +28,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Builds one [RecoveryPlan] from the backup store, without downloading a snapshot.
-final class RecoveryPlanner {
+/// Builds one [RestoreAdvice] from the backup store, without downloading a snapshot.
+final class RestoreAdvisor {
     /// The default of `backup find`.
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(10);
 
@@ -51,18 +51,18 @@ final class RecoveryPlanner {
     private List<DeletionBurst> deletions = List.of();
     private Optional<KubeDeletionService.Incidents> kubernetes = Optional.empty();
 
-    RecoveryPlanner(RestoreService service) throws IOException {
+    RestoreAdvisor(RestoreService service) throws IOException {
         this.service = service;
         this.scope = service.scope();
         this.cluster = scope.cluster().orElseThrow();
         this.identity = cluster.spec().backup().recipients().isEmpty() ? "" : " --identity FILE";
     }
 
-    RecoveryPlan at(Instant time) throws IOException, InterruptedException {
+    RestoreAdvice at(Instant time) throws IOException, InterruptedException {
         return plan(new RestoreTarget.Time(time, Text.time(time)));
     }
 
-    RecoveryPlan beforeDeletions(Instant from, Instant to)
+    RestoreAdvice beforeDeletions(Instant from, Instant to)
             throws IOException, InterruptedException {
         var file = MinuteFile.of(cluster.state());
         var peak =
@@ -263,13 +263,13 @@ final class RecoveryPlanner {
         return incident;
     }
 
-    private RecoveryPlan plan(RestoreTarget target) throws IOException, InterruptedException {
+    private RestoreAdvice plan(RestoreTarget target) throws IOException, InterruptedException {
         return switch (service.outline(target)) {
             case RestorePreview.Unreachable unreachable -> {
                 var nearest = unreachable.nearest();
                 nearest.before().ifPresent(point -> addPlanCommand("nearest earlier point", point));
                 nearest.after().ifPresent(point -> addPlanCommand("nearest later point", point));
-                yield new RecoveryPlan(
+                yield new RestoreAdvice(
                         Optional.empty(),
                         Optional.of(unreachable.problem()),
                         deletions,
@@ -287,9 +287,9 @@ final class RecoveryPlanner {
                     commands.add(new Command(text, command("run", point) + options));
                 }
                 notes.addAll(preview.plan().point().warnings());
-                yield new RecoveryPlan(
+                yield new RestoreAdvice(
                         Optional.of(
-                                new RecoveryPlan.Point(
+                                new RestoreAdvice.Point(
                                         point.lineage(),
                                         point.revision(),
                                         point.time(),

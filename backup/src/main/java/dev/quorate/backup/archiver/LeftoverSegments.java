@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Queues the segments that a previous run left in the spool, so that they are uploaded first.
-final class SpoolRecovery {
+final class LeftoverSegments {
     private final Spool spool;
     private final VerifyingKey trusted;
     private final List<LocalSegment> withheld = new ArrayList<>();
@@ -27,7 +27,7 @@ final class SpoolRecovery {
     private Optional<Ending> ending = Optional.empty();
     private boolean taken;
 
-    SpoolRecovery(Spool spool, VerifyingKey trusted) {
+    LeftoverSegments(Spool spool, VerifyingKey trusted) {
         this.spool = spool;
         this.trusted = trusted;
     }

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /// @param createdAt when the cluster was created; there is nothing older to lose
 /// @param newest the newest snapshot that a restore would select by default
 /// @param summary the result of the last repository scan
-public record RecoveryStatus(
+public record BackupStatus(
         ClusterSpec spec,
         Instant createdAt,
         boolean daemonRunning,
@@ -72,7 +72,7 @@ public record RecoveryStatus(
             Duration seconds,
             long revision) {}
 
-    public static RecoveryStatus of(Cluster cluster, InstantSource clock) throws IOException {
+    public static BackupStatus of(Cluster cluster, InstantSource clock) throws IOException {
         return of(cluster.state(), cluster.spec(), cluster.daemon().isPresent(), clock);
     }
 
@@ -80,7 +80,7 @@ public record RecoveryStatus(
     /// time before the reads would put a new record in the future, and a time after them would age
     /// the records. The status is therefore as of the start, or of the newest record if that is
     /// later.
-    public static RecoveryStatus of(
+    public static BackupStatus of(
             StoredClusterState state, ClusterSpec spec, boolean daemonRunning, InstantSource clock)
             throws IOException {
         var start = clock.instant();
@@ -90,7 +90,7 @@ public record RecoveryStatus(
         var end = clock.instant();
         var secondary = spec.backup().secondary();
         var read =
-                new RecoveryStatus(
+                new BackupStatus(
                         spec,
                         state.record().createdAt(),
                         daemonRunning,
@@ -106,7 +106,7 @@ public record RecoveryStatus(
                                                 state, secondary.get(), daemonRunning, start)),
                         end);
         var now = read.storedUntil().filter(start::isBefore).orElse(start);
-        return new RecoveryStatus(
+        return new BackupStatus(
                 spec,
                 read.createdAt,
                 daemonRunning,

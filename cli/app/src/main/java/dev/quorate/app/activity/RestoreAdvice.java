@@ -15,7 +15,7 @@ import java.util.Optional;
 ///   plan is for the revision before the earliest, which may be too small to be listed
 /// @param commands the recommended command first
 /// @param notes complete sentences
-public record RecoveryPlan(
+public record RestoreAdvice(
         Optional<Point> point,
         Optional<String> problem,
         List<DeletionBurst> deletions,

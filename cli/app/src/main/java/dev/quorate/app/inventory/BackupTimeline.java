@@ -10,7 +10,7 @@ import java.util.Optional;
 /// @param scannedAt when the backup store was last listed; empty if never, and then only the drills
 ///   are known
 /// @param coverage the restorable ranges, including changes archived since the listing
-public record RecoveryTimeline(
+public record BackupTimeline(
         Optional<Instant> scannedAt,
         List<Snapshot> snapshots,
         List<Coverage> coverage,

@@ -20,7 +20,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /// In these tests, a revision is also the second in which it was committed.
-class RecoveryPlannerTest {
+class RestoreAdvisorTest {
     private static Minute minute(int number, long deletes) {
         return new Minute(number, true, 0, deletes, 0, "l", number * 60L, number * 60L + 59, 0, 0);
     }
@@ -48,8 +48,8 @@ class RecoveryPlannerTest {
                         .mapToObj(i -> minute(i, deletes.applyAsInt(i)))
                         .toList();
         return List.of(
-                RecoveryPlanner.edge(minutes.reversed(), minutes.get(30)).number(),
-                RecoveryPlanner.edge(minutes, minutes.get(30)).number());
+                RestoreAdvisor.edge(minutes.reversed(), minutes.get(30)).number(),
+                RestoreAdvisor.edge(minutes, minutes.get(30)).number());
     }
 
     @Test
@@ -75,19 +75,19 @@ class RecoveryPlannerTest {
                         burst("pods", 400, 161, 170),
                         burst("namespaces", 1, 185, 185));
 
-        assertThat(RecoveryPlanner.incident(bursts, minute(2, 402)))
+        assertThat(RestoreAdvisor.incident(bursts, minute(2, 402)))
                 .extracting(DeletionBurst::prefix)
                 .containsExactly("pods", "secrets", "deployments", "namespaces");
-        assertThat(RecoveryPlanner.incident(bursts, minute(4, 60))).isEmpty();
+        assertThat(RestoreAdvisor.incident(bursts, minute(4, 60))).isEmpty();
     }
 
     @Test
-    void refusesAThirdPlanUntilAnotherHasEnded(@TempDir Path home) throws Exception {
-        var state = new TestState(home);
+    void refusesAThirdPlanUntilAnotherHasEnded(@TempDir Path stateRoot) throws Exception {
+        var state = new TestState(stateRoot);
         state.register("dev");
         var activity = new Services(state.app()).activity(AgeIdentities.NONE);
         var plan =
-                new RecoveryPlan(
+                new RestoreAdvice(
                         Optional.empty(), Optional.empty(), List.of(), List.of(), List.of());
 
         assertThatThrownBy(() ->
