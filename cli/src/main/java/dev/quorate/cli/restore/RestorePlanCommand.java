@@ -87,20 +87,24 @@ public final class RestorePlanCommand extends BaseCommand {
     private String runCommand(RestoreService service, RestorePreview.Reachable preview)
             throws IOException {
         var name = service.scope().name();
-        var options = RestoreOptions.repeated(spec.commandLine(), name, preview.request().target());
-        if (preview.plan().point().chain().base().manifest().encryption().isPresent()) {
+        var options =
+                RestoreOptions.repeated(
+                        spec.commandLine(), name, preview.inputs().request().target());
+        if (preview.inputs().plan().point().chain().base().manifest().encryption().isPresent()) {
             options.putIfAbsent("--identity", List.of("--identity", "FILE"));
         }
         var destination = "";
-        if (preview.request().destination() instanceof RestoreRequest.Undecided) {
-            var managed = preview.source().filter(source -> source.external().isEmpty());
+        if (preview.inputs().request().destination() instanceof RestoreRequest.Undecided) {
+            var managed = preview.inputs().source().filter(source -> source.external().isEmpty());
             if (managed.isEmpty()) {
                 destination = " --to-file %s-restored.db".formatted(name);
             } else if (managed.get().onServers()) {
                 options.remove("--etcd-version");
                 destination =
                         " --as %s -f SPEC  # SPEC is a spec file with this name, the new hosts and version %s"
-                                .formatted(service.freeName(), preview.plan().options().version());
+                                .formatted(
+                                        service.freeName(),
+                                        preview.inputs().plan().options().version());
             } else {
                 destination =
                         " --as %s --local %d"

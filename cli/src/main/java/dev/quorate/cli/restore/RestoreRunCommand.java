@@ -142,14 +142,16 @@ public final class RestoreRunCommand extends BaseCommand {
             var result =
                     service.apply(plan, terminal.arguments(), change.timeout, caller(), terminal);
             if (result.cluster()
-                    .filter(preview.plan().point().chain().base().manifest().cluster()::equals)
+                    .filter(
+                            preview.inputs().plan().point().chain().base().manifest().cluster()
+                                    ::equals)
                     .isPresent()) {
                 backUp(result.cluster().get(), terminal);
             }
             terminal.print(
                     result,
                     output.format,
-                    _ -> print(terminal, result, preview.plan().options().version()));
+                    _ -> print(terminal, result, preview.inputs().plan().options().version()));
             return ExitCode.DONE;
         }
     }

@@ -21,7 +21,7 @@ final class RestoreView {
     private RestoreView() {}
 
     static List<String> plan(RestorePreview.Reachable preview) {
-        var point = preview.plan().point();
+        var point = preview.inputs().plan().point();
 
         var lines = new ArrayList<String>();
         lines.add(field("Target", target(point)));
@@ -33,11 +33,11 @@ final class RestoreView {
         lines.add(
                 field(
                         "Estimate",
-                        preview.estimate().phases().text(preview.members() > 0)
+                        preview.estimate().phases().text(preview.inputs().members() > 0)
                                 + (preview.estimate().firstGuess() ? ", not measured yet" : "")));
         preview.contents()
                 .map(RestoreView::contents)
-                .or(() -> preview.inspectionSkipped().map(InspectionSkipped::text))
+                .or(() -> preview.inputs().inspectionSkipped().map(InspectionSkipped::text))
                 .ifPresent(text -> lines.add(field("Contents", text)));
         lines.add(
                 field(
@@ -50,8 +50,9 @@ final class RestoreView {
                         "Result",
                         "%s, etcd %s"
                                 .formatted(
-                                        destination(preview), preview.plan().options().version())));
-        preview.spec().ifPresent(spec -> lines.add(field("Backups", backups(spec))));
+                                        destination(preview),
+                                        preview.inputs().plan().options().version())));
+        preview.inputs().spec().ifPresent(spec -> lines.add(field("Backups", backups(spec))));
         var label = "Changes";
         for (var difference : preview.differences()) {
             lines.add(field(label, difference.toString()));
@@ -95,7 +96,7 @@ final class RestoreView {
     }
 
     private static List<String> download(RestorePreview.Reachable preview) {
-        var point = preview.plan().point();
+        var point = preview.inputs().plan().point();
         var base = preview.base();
         var manifest = point.chain().base().manifest();
         var origin =
@@ -156,7 +157,7 @@ final class RestoreView {
     }
 
     private static String destination(RestorePreview.Reachable preview) {
-        return switch (preview.request().destination()) {
+        return switch (preview.inputs().request().destination()) {
             case RestoreRequest.Undecided _ -> "new cluster or snapshot file";
             case RestoreRequest.InPlace cluster ->
                     "cluster %s in place, with the same CAs and a new cluster ID"
@@ -164,7 +165,9 @@ final class RestoreView {
             case RestoreRequest.ToFile(var file) -> "snapshot file " + file;
             case RestoreRequest.NewCluster cluster ->
                     "new cluster %s with %s and a new cluster ID"
-                            .formatted(cluster.name(), Text.count(preview.members(), "member"));
+                            .formatted(
+                                    cluster.name(),
+                                    Text.count(preview.inputs().members(), "member"));
         };
     }
 

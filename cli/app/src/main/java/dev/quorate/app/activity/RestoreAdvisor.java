@@ -286,7 +286,7 @@ final class RestoreAdvisor {
                     var text = "Restore the whole cluster as a new cluster on this machine";
                     commands.add(new Command(text, command("run", point) + options));
                 }
-                notes.addAll(preview.plan().point().warnings());
+                notes.addAll(preview.inputs().plan().point().warnings());
                 yield new RestoreAdvice(
                         Optional.of(
                                 new RestoreAdvice.Point(

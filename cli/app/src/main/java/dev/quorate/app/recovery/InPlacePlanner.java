@@ -75,7 +75,7 @@ public final class InPlacePlanner implements Closeable {
     public record Work(
             DataReplacement.Order order, RestoreService.Plan source, Optional<String> from) {
         EtcdVersion version() {
-            return source.preview().plan().options().version();
+            return source.preview().inputs().plan().options().version();
         }
     }
 
@@ -99,7 +99,7 @@ public final class InPlacePlanner implements Closeable {
         var view = cluster.observe();
         var layout = cluster.layout(cluster.version());
         var source = source(target, layout, view.revision());
-        var origin = Restorer.origin(source.preview().plan());
+        var origin = Restorer.origin(source.preview().inputs().plan());
         return plan(
                 request,
                 source,
@@ -244,7 +244,7 @@ public final class InPlacePlanner implements Closeable {
             RecoverySources.Choice choice)
             throws IOException, InterruptedException {
         var record = cluster.record();
-        var restore = source.preview().plan();
+        var restore = source.preview().inputs().plan();
         var version = restore.options().version();
         var layout = version.equals(cluster.version()) ? placed : cluster.layout(version);
         var notes = new ArrayList<>(choice.notes(cluster.handle()));

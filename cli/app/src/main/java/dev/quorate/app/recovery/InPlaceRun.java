@@ -83,7 +83,7 @@ record InPlaceRun(InPlaceCluster cluster) {
             throws IOException, InterruptedException {
         var handle = cluster.handle();
         var clock = cluster.app().clock();
-        var restore = work.source().preview().plan();
+        var restore = work.source().preview().inputs().plan();
         var hosts =
                 work.order().layout().request().placements().stream()
                         .flatMap(at -> cluster.spec().host(at.host()).stream());

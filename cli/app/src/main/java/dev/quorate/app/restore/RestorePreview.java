@@ -33,8 +33,6 @@ public sealed interface RestorePreview {
     /// @param bytes the download size
     /// @param contents empty if the backup was not inspected
     /// @param differences how the spec of the new cluster differs from that of the source
-    /// @param members the size of the new cluster; 0 for a file
-    /// @param source the spec of the source cluster, if it is known
     record Reachable(
             boolean reachable,
             Target target,
@@ -50,12 +48,7 @@ public sealed interface RestorePreview {
             List<String> caveats,
             List<SpecDiff.Change> differences,
             Nearest nearest,
-            @JsonIgnore RestoreRequest request,
-            @JsonIgnore RestorePlan plan,
-            @JsonIgnore int members,
-            @JsonIgnore Optional<ClusterSpec> source,
-            @JsonIgnore Optional<ManagedSpec> spec,
-            @JsonIgnore Optional<InspectionSkipped> inspectionSkipped)
+            @JsonIgnore Inputs inputs)
             implements RestorePreview {
         static Reachable of(
                 RestoreRequest request,
@@ -105,14 +98,21 @@ public sealed interface RestorePreview {
                     source.flatMap(before -> spec.map(after -> SpecDiff.between(before, after)))
                             .orElse(List.of()),
                     new Nearest(Optional.of(new Point(lineage, point.revision(), time)), next),
-                    request,
-                    plan,
-                    members,
-                    source,
-                    spec,
-                    skipped);
+                    new Inputs(request, plan, members, source, spec, skipped));
         }
     }
+
+    /// What a preview was computed from. It is not part of the output.
+    ///
+    /// @param members the size of the new cluster; 0 for a file
+    /// @param source the spec of the source cluster, if it is known
+    record Inputs(
+            RestoreRequest request,
+            RestorePlan plan,
+            int members,
+            Optional<ClusterSpec> source,
+            Optional<ManagedSpec> spec,
+            Optional<InspectionSkipped> inspectionSkipped) {}
 
     /// A target that cannot be restored.
     record Unreachable(

@@ -227,7 +227,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
     public RestoreResult apply(
             Plan plan, String command, Duration timeout, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        return switch (plan.preview().request().destination()) {
+        return switch (plan.preview().inputs().request().destination()) {
             case Undecided _, RestoreRequest.InPlace _ ->
                     throw new IllegalArgumentException("a restore needs a new cluster or a file");
             case ToFile(var file) -> restoreFile(plan, file, progress);
@@ -244,7 +244,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
             Caller caller,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var plan = planned.preview().plan();
+        var plan = planned.preview().inputs().plan();
         var binaries = app.binaries(plan.options().version(), progress);
         try (var cluster = prepare(planned, destination, progress);
                 var _ = progress.resumable();
@@ -264,7 +264,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
                 recordRates(
                         scope,
                         report.snapshot().chain(),
-                        planned.preview().members(),
+                        planned.preview().inputs().members(),
                         report.phases());
             }
             ClusterStore.noteLocation(app.managerState(), cluster, progress);
@@ -276,9 +276,9 @@ public record RestoreService(AppContext app, BackupScope scope) {
     /// taken them since the plan was made.
     private Cluster prepare(Plan planned, NewCluster destination, ProgressListener progress)
             throws IOException, InterruptedException {
-        var plan = planned.preview().plan();
+        var plan = planned.preview().inputs().plan();
         try (var _ = app.managerState().lockPorts()) {
-            var spec = planned.preview().spec().orElseThrow();
+            var spec = planned.preview().inputs().spec().orElseThrow();
             if (!planned.resumed() && destination.specFile().isEmpty()) {
                 spec =
                         spec.withHosts(
@@ -300,7 +300,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
                     "directory %s does not exist".formatted(parent),
                     "mkdir -p " + ShellText.quoted(parent.toString()));
         }
-        var plan = planned.preview().plan();
+        var plan = planned.preview().inputs().plan();
         var sources = planned.sources();
         var staging = ScratchDirectory.at(parent.resolve("." + file.getFileName() + ".restoring"));
         try (var transfer = progress.transfer()) {
