@@ -7,7 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.certs.AutomaticRenewal;
+import dev.quorate.app.certs.CertificateService.RenewalRequest;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.cli.Main;
@@ -101,8 +105,7 @@ class CertsRenewCommandTest {
         assertThat(document)
                 .contains(
                         "\"kind\" : \"renew\"",
-                        "\"user\" : \""
-                                + dev.quorate.app.Caller.of(shell.environment().variables()).user(),
+                        "\"user\" : \"" + Caller.of(shell.environment().variables()).user(),
                         "\"closed\" : true");
     }
 
@@ -168,6 +171,34 @@ class CertsRenewCommandTest {
         assertThat(renewal.exit()).isEqualTo(3);
         assertThat(renewal.err())
                 .contains("not verified: nothing is listening on the peer port of dev-1");
+    }
+
+    @Test
+    void hostThatFailsAfterPlanningLeavesTheRenewalUnverified() throws Exception {
+        var services = new Services(shell.environment().app());
+        var before = serial(files.server().read());
+        try (var cluster = services.app().open("dev");
+                var _ = member.client(files.server()::read)) {
+            var request =
+                    new RenewalRequest(
+                            MemberWithCertificates.MEMBER,
+                            true,
+                            Duration.ZERO,
+                            Duration.ofMinutes(1));
+            var planned = services.certificates().plan(cluster, request, ProgressListener.NONE);
+            // A symbolic link loop fails like a dead disk.
+            var disk = member.host().localDataDir().resolveSibling("");
+            Files.move(disk, directory.resolve("removed"));
+            Files.createSymbolicLink(disk, disk);
+
+            var result =
+                    services.certificates()
+                            .apply(cluster, planned, new Caller("ann"), ProgressListener.NONE);
+
+            assertThat(result.verified()).isFalse();
+            assertThat(result.steps().getFirst().result()).contains("cannot be inspected");
+        }
+        assertThat(serial(files.server().read())).isEqualTo(before);
     }
 
     @Test

@@ -325,7 +325,7 @@ public record ClusterContext(
     /// Omits the member list, so that the journal does not take a renewal for a reconciled
     /// membership.
     private ClusterView observeHosts(ManagedSpec spec) throws IOException, InterruptedException {
-        var view = observe(spec, ProbeTimeout.NORMAL, Probes.BRIEF, Observer.Purpose.STATUS);
+        var view = observe(spec, ProbeTimeout.NORMAL, Probes.BRIEF, Observer.Purpose.CHANGE);
         return new ClusterView(view.at(), Optional.empty(), view.hosts());
     }
 

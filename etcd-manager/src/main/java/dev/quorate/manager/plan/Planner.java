@@ -24,6 +24,7 @@ import dev.quorate.manager.plan.model.RollbackDetector;
 import dev.quorate.manager.spec.ClusterSpec;
 
 import java.time.Instant;
+import java.util.function.Predicate;
 
 /// Decides the next step from the requested and the observed state.
 ///
@@ -108,15 +109,19 @@ public final class Planner {
     }
 
     /// Skips a member that was removed after the request, whose new certificates would never be
-    /// deleted.
+    /// deleted. A member whose host does not answer keeps its step, which reports the failure.
     private static Decision renew(PlanContext context, Intent.Renew renew) {
-        var present =
-                context.view().hosts().stream()
-                        .filter(HostView::owned)
-                        .map(host -> new Intent.Placement(host.name(), PlanContext.memberOf(host)))
-                        .toList();
+        Predicate<Intent.Placement> mayExist =
+                at ->
+                        context.view().hosts().stream()
+                                .filter(host -> host.name().equals(at.host()))
+                                .anyMatch(host ->
+                                        !host.reachable()
+                                                || (host.owned()
+                                                        && PlanContext.memberOf(host)
+                                                                .equals(at.member())));
         return renew.due().stream()
-                .filter(due -> due.member().map(present::contains).orElse(true))
+                .filter(due -> due.member().map(mayExist::test).orElse(true))
                 .filter(due -> !context.operation().done().contains(due.step()))
                 .findFirst()
                 .map(due -> context.guard().allow(due.step(), due.reason()))

@@ -205,11 +205,6 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
         return !hosts().stream().allMatch(HostSpec::local);
     }
 
-    /// Returns the host with this peer URL.
-    default Optional<HostSpec> hostAt(String peerUrl) {
-        return hosts().stream().filter(host -> host.peerUrl().equals(peerUrl)).findFirst();
-    }
-
     default Optional<HostSpec> host(String hostName) {
         return hosts().stream().filter(host -> host.name().equals(hostName)).findFirst();
     }

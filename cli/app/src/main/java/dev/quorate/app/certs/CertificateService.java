@@ -276,7 +276,7 @@ public record CertificateService(AppContext app) {
                         .noneMatch(ran -> ran.step().equals(due.step().summary()))) {
                     progress.report(
                             NoticeListener.Kind.SKIPPED,
-                            "Skipped %s: the member was removed, or its host cannot be inspected"
+                            "Skipped %s: the member was removed"
                                     .formatted(due.member().orElseThrow().member()));
                 }
             }

@@ -27,11 +27,17 @@ record RenewalExecutor(Cluster cluster, HeldLock lock) implements StepRunner {
             throws IOException, InterruptedException {
         permission.check();
         return new StepOutcome.Checked(
-                step instanceof PlanStep.RenewCertificates renew ? renew(renew) : renewOwn());
+                step instanceof PlanStep.RenewCertificates renew ? renew(renew, seen) : renewOwn());
     }
 
-    private Optional<String> renew(PlanStep.RenewCertificates step)
+    private Optional<String> renew(PlanStep.RenewCertificates step, ClusterView seen)
             throws IOException, InterruptedException {
+        if (seen.hosts().stream()
+                .noneMatch(at -> at.name().equals(step.host()) && at.reachable())) {
+            return Optional.of(
+                    "host %s cannot be inspected and still has the old ones, so renew again when it is back"
+                            .formatted(step.host()));
+        }
         var spec = cluster.managedSpec();
         var member = step.member();
         var host = spec.host(step.host()).orElseThrow();

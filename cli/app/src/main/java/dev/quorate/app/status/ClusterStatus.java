@@ -74,7 +74,7 @@ public record ClusterStatus(
                 .filter(code ->
                         code.equals("PAUSED")
                                 ? has(Condition.Type.REPAIR_PAUSED)
-                                : code.startsWith("QUORUM_")
+                                : (code.startsWith("QUORUM_") || code.equals("STALE_VIEW"))
                                         && incidents.stream()
                                                 .anyMatch(each -> each.impact().isPresent()))
                 .isPresent();

@@ -147,12 +147,6 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
         return isAtLeast(3, 5, 0);
     }
 
-    /// Returns true if the member list can be read linearizably. 3.4 always answers from local
-    /// state.
-    public boolean listsMembersLinearizably() {
-        return isAtLeast(3, 5, 0);
-    }
-
     /// Returns true if this version can start on data from `other`, which must have the same or the
     /// previous minor version. etcd refuses a newer storage version and cannot skip a minor
     /// version.

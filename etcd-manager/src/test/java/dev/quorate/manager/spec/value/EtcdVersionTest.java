@@ -125,7 +125,6 @@ class EtcdVersionTest {
     @CsvSource({"3.4.45, false", "3.5.0, true", "3.7.3, true"})
     void identifiesFeaturesAddedIn35(String version, boolean expected) {
         assertThat(EtcdVersion.parse(version).restoresWithEtcdutl()).isEqualTo(expected);
-        assertThat(EtcdVersion.parse(version).listsMembersLinearizably()).isEqualTo(expected);
     }
 
     @ParameterizedTest
