@@ -70,4 +70,4 @@ rm ${SNAPSHOT}
 
 @template.recoverState(book)
 
-If the state directory cannot be recovered, adopt the cluster again with another name or another `--store` prefix.
+If the state directory cannot be recovered, adopt the cluster again with the same name and store, and add `--trust ${book.fingerprint()}`. The backups then continue under a new signing key.

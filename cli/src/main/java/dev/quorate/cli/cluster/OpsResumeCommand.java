@@ -12,8 +12,8 @@ import java.io.IOException;
         name = "resume",
         description = {
             "Resume an operation that was interrupted or timed out",
-            "This has the same effect as running the original command again. A restore or a destroy"
-                    + " can be resumed only with the original command."
+            "This has the same effect as running the original command again. A restore, a destroy"
+                    + " or a certificate renewal can be resumed only with the original command."
         },
         footer = {
             "  quorate ops resume 20260102T030405.678Z-replace",

@@ -5,6 +5,7 @@ import static dev.quorate.cli.command.MemberWithCertificates.serial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.Caller;
@@ -199,6 +200,29 @@ class CertsRenewCommandTest {
             assertThat(result.steps().getFirst().result()).contains("cannot be inspected");
         }
         assertThat(serial(files.server().read())).isEqualTo(before);
+    }
+
+    @Test
+    void timeoutBeforeTheFirstStepClaimsNoStepAndNoResume() throws Exception {
+        var services = new Services(shell.environment().app());
+        try (var cluster = services.app().open("dev")) {
+            var request = new RenewalRequest(null, true, Duration.ZERO, Duration.ZERO);
+            var planned = services.certificates().plan(cluster, request, ProgressListener.NONE);
+
+            var failed =
+                    catchThrowableOfType(
+                            OperatorException.class,
+                            () ->
+                                    services.certificates()
+                                            .apply(
+                                                    cluster,
+                                                    planned,
+                                                    new Caller("ann"),
+                                                    ProgressListener.NONE));
+
+            assertThat(failed.unchanged()).startsWith("This run has taken no step.");
+            assertThat(failed.remedy()).isEqualTo("run the same command again");
+        }
     }
 
     @Test

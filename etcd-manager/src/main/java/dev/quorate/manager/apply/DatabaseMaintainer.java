@@ -35,7 +35,7 @@ public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRun
             return new StepOutcome.Applied(Map.of());
         } catch (EtcdException failed) {
             var error = String.valueOf(failed.getMessage());
-            var unchanged = "Earlier steps were completed. No further step was started.";
+            var unchanged = "No further step was started.";
             if (failed.kind() == EtcdException.Kind.DENIED) {
                 throw spec.external().isPresent()
                         ? AccessDenied.ofExternal(spec.name(), error, unchanged)

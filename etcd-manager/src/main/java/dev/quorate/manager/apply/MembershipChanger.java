@@ -181,10 +181,7 @@ public final class MembershipChanger {
                     when kind == Refusal.MEMBER_NOT_FOUND && step instanceof RemoveMember ->
                     new Applied(Map.of());
             case ChangeOutcome.Refused(var kind, var message) when kind == Refusal.DENIED ->
-                    throw AccessDenied.of(
-                            cluster,
-                            message,
-                            "Earlier steps were completed. No further step was started.");
+                    throw AccessDenied.of(cluster, message, "No further step was started.");
             case ChangeOutcome.Refused(var _, var message) -> new Failed(REJECTED + message);
             case ChangeOutcome.Unknown(var message) -> new Failed(OUTCOME_UNKNOWN + message);
         };

@@ -16,6 +16,7 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
@@ -215,7 +216,7 @@ final class OperationRunner {
                         journal.close("waiting: " + reason, now);
                         return new Outcome(Optional.of(decision), steps, begun);
                     }
-                    stopAtDeadline(journal, reason, now, deadline);
+                    stopAtDeadline(journal, history, steps, reason, now, deadline);
                     if (!reason.equals(waitingFor)) {
                         listener.waiting(reason);
                         waitingFor = reason;
@@ -223,7 +224,13 @@ final class OperationRunner {
                     clock.pause(POLL_INTERVAL);
                 }
                 case Proceed proceed -> {
-                    stopAtDeadline(journal, "about to " + proceed.step().summary(), now, deadline);
+                    stopAtDeadline(
+                            journal,
+                            history,
+                            steps,
+                            "about to " + proceed.step().summary(),
+                            now,
+                            deadline);
                     waitingFor = "";
                     if (applied(journal, proceed, view, observedAt, steps)) {
                         failures = 0;
@@ -255,7 +262,7 @@ final class OperationRunner {
                 age.compareTo(VIEW_AGE_MAX) > 0
                         ? new Failed(
                                 "the cluster view is stale (%s old)".formatted(Text.duration(age)))
-                        : attempt(journal, proceed, view);
+                        : attempt(journal, proceed, view, steps);
         var ended = clock.instant();
         var took = Duration.between(began, ended);
         return switch (outcome) {
@@ -281,7 +288,8 @@ final class OperationRunner {
         };
     }
 
-    private StepOutcome attempt(Journal.Writer journal, Proceed proceed, ClusterView view)
+    private StepOutcome attempt(
+            Journal.Writer journal, Proceed proceed, ClusterView view, List<StepReport> steps)
             throws IOException, InterruptedException {
         refusal = null;
         try {
@@ -291,7 +299,7 @@ final class OperationRunner {
                 throw problem;
             }
             refusal = problem;
-            return failedOr(problem, journal, proceed);
+            return failedOr(inStep(steps, problem), journal, proceed);
         } catch (IOException problem) {
             return failedOr(problem, journal, proceed);
         }
@@ -327,23 +335,49 @@ final class OperationRunner {
                                 .formatted(look, journal.id()));
     }
 
-    private void stopAtDeadline(Journal.Writer journal, String at, Instant now, Instant deadline) {
+    private void stopAtDeadline(
+            Journal.Writer journal,
+            ClusterHistory history,
+            List<StepReport> steps,
+            String at,
+            Instant now,
+            Instant deadline) {
         if (now.isBefore(deadline)) {
             return;
         }
+        var intent = history.open().orElseThrow().intent();
+        var resumable =
+                !(intent instanceof Intent.Restore
+                        || intent instanceof Intent.Destroy
+                        || intent instanceof Intent.Renew);
         throw ErrorCode.TIMED_OUT.error(
                 "timed out while " + at,
-                "Earlier steps were completed. The operation stopped at a safe point.",
-                "run the same command again\nquorate ops resume %s  # alternative, except for a restore, destroy or renewal"
-                        .formatted(journal.id()));
+                (steps.isEmpty() ? "This run has taken no step." : "Earlier steps were completed.")
+                        + " The operation stopped at a safe point.",
+                "run the same command again"
+                        + (resumable
+                                ? "\nquorate ops resume %s  # has the same effect"
+                                        .formatted(journal.id())
+                                : ""));
     }
 
     private static OperatorException after(List<StepReport> steps, OperatorException error) {
         return steps.isEmpty()
                 ? error
-                : error.after(
-                        "Stopped after %s. No further step was started."
-                                .formatted(Text.count(steps.size(), "step")));
+                : error.after(stopped(steps) + " No further step was started.");
+    }
+
+    /// An error of a step knows only what that step has left unchanged.
+    private static OperatorException inStep(List<StepReport> steps, OperatorException error) {
+        return steps.isEmpty()
+                ? error
+                : error.withUnchanged(
+                        "%s The same command continues from there. Failed step: %s"
+                                .formatted(stopped(steps), error.unchanged()));
+    }
+
+    private static String stopped(List<StepReport> steps) {
+        return "Stopped after %s.".formatted(Text.count(steps.size(), "step"));
     }
 
     private OperationReport report(

@@ -110,8 +110,9 @@ final class HostViews {
     }
 
     /// Returns the cause of the member's exit; being stopped or killed does not count. If the
-    /// member has never started, the log is its predecessor's and is ignored.
-    private static Optional<ExitCause> trouble(HostFacts facts) {
+    /// member has never started, or the host has neither a record nor data, the log is its
+    /// predecessor's and is ignored.
+    static Optional<ExitCause> trouble(HostFacts facts) {
         var failure = facts.failure();
         var begun =
                 facts.identity()
@@ -120,7 +121,7 @@ final class HostViews {
                                     case PERMITTED, PLACED -> false;
                                     case STARTED, JOINED -> true;
                                 })
-                        .orElse(true);
+                        .orElse(facts.data() == HostFacts.Data.PRESENT);
         if (!begun && failure.cause() != MemberFailure.Cause.REFUSED) {
             return Optional.empty();
         }

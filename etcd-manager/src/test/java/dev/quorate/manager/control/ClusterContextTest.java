@@ -198,7 +198,9 @@ class ClusterContextTest {
     void errorAfterAStepDoesNotClaimThatNothingWasChanged(@TempDir Path directory)
             throws Exception {
         var spec = spec(directory);
-        var missing = ErrorCode.ETCD_NOT_FOUND.error("etcd is gone", "quorate etcd list");
+        var missing =
+                ErrorCode.ETCD_NOT_FOUND.error(
+                        "etcd is gone", "Nothing was installed.", "quorate etcd list");
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
                 var lock = cluster.lock(Role.OPERATION, "create", "ann")) {
             var create =
@@ -223,11 +225,11 @@ class ClusterContextTest {
                                 assertThat(failed.problem()).isEqualTo("etcd is gone");
                                 assertThat(failed.unchanged())
                                         .matches(
-                                                "Stopped after \\d+ steps?\\. No further step was"
-                                                        + " started\\.");
+                                                "Stopped after \\d+ steps?\\. The same command"
+                                                        + " continues from there\\. Failed step:"
+                                                        + " Nothing was installed\\.");
                             });
         }
-        assertThat(missing.unchanged()).isEqualTo("Nothing was changed.");
     }
 
     private static EtcdBinaries binaries(Path directory) {

@@ -21,7 +21,6 @@ import java.util.Optional;
 
 /// A member's peer port or client port, each of which serves its own certificate.
 ///
-
 /// @param kind [Kind#PEER] or [Kind#SERVER]
 public record TlsEndpoint(String member, Optional<MemberId> id, HostSpec host, Kind kind) {
     /// Returns both endpoints of every member that has an identity record of this cluster on a

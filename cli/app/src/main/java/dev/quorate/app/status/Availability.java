@@ -78,7 +78,10 @@ final class Availability {
         } else if (view.answers().isEmpty()) {
             conditions.add(
                     Condition.of(
-                            Type.UNREACHABLE, "no member is responding" + view.endpointProblem()));
+                            Type.UNREACHABLE,
+                            view.hosts().stream().anyMatch(HostView::superseded)
+                                    ? "no restored member is responding"
+                                    : "no member is responding" + view.endpointProblem()));
         } else if (view.membership().isEmpty()) {
             conditions.add(
                     Condition.of(
@@ -255,6 +258,13 @@ final class Availability {
                 view.host(member.host()).map(host -> host.diagnostics().otherVolume()).orElse("");
         if (member.state() == MemberStatus.State.UNKNOWN && !volume.isEmpty()) {
             return "%s lacks its data volume: %s".formatted(member.label(), volume);
+        }
+        if (view.host(member.host())
+                .filter(host -> host.superseded() && host.running())
+                .isPresent()) {
+            return member.label()
+                    + " is still running with the data from before the restore, and may accept"
+                    + " writes that the restore discards";
         }
         var refusal = refusal(view, member);
         if (refusal.isPresent()) {

@@ -104,10 +104,15 @@ final class SpecFormat {
                         .byDefault(EtcdVersion.DEFAULT.toString(), "The etcd version.");
         var odd =
                 ValueType.plain(
-                        this::members, String::valueOf, "use 1, 3, 5 or 7", "enum: [1, 3, 5, 7]");
+                        this::members,
+                        String::valueOf,
+                        "use 1, 3, 5 or 7",
+                        "type: integer, minimum: 1, maximum: " + MEMBERS_MAX);
         members =
                 managed.key("members", odd, ManagedSpec::members)
-                        .required("The number of voting members.");
+                        .required(
+                                "The number of voting members: 1, 3, 5 or 7. An even number is"
+                                        + " valid only if the cluster already has it.");
         hosts = new HostsFormat(spec);
         etcd = etcd(hosts.etcd.of(ManagedSpec::etcd), knownFlags);
         var rest = spec.ifManaged(ClusterSpec::managed);

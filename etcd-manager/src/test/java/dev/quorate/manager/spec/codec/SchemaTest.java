@@ -128,6 +128,7 @@ class SchemaTest {
                     false | external: {endpoints: ['https://a:1'], auth: {user: root}}
                     true  | MANAGED
                     false | members: 1
+                    false | members: 8, hosts: [{name: a, address: 192.0.2.1}]
                     false | members: 1, hosts: [{name: a}]
                     false | MANAGED, ssh: {user: -oProxyCommand=x}
                     false | MANAGED, backup: {retention: {keep: 0}}

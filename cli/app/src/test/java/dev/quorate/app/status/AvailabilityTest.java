@@ -1,0 +1,51 @@
+package dev.quorate.app.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.TestState;
+import dev.quorate.app.status.Conditions.Diagnosis;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.ProbeResult;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Tests how status describes members that do not answer for the cluster.
+class AvailabilityTest {
+    @Test
+    void memberFromBeforeAnUnfinishedRestoreIsNotCalledUnreachable(@TempDir Path directory)
+            throws Exception {
+        var state = new TestState(directory);
+        state.register("dev");
+        try (var cluster = state.app().open("dev")) {
+            var owner =
+                    new DataOwner(
+                            true, "dev", "old", "dev-1", Optional.empty(), DataOwner.Stage.JOINED);
+            var host =
+                    new HostView(
+                                    cluster.spec().hosts().getFirst(),
+                                    true,
+                                    Optional.of(owner),
+                                    Optional.of(Instant.EPOCH),
+                                    HostView.Data.PRESENT,
+                                    Optional.empty(),
+                                    new ProbeResult.NoResponse(""))
+                            .afterRestoreBegins();
+            var view = new ClusterView(Instant.now(), Optional.empty(), List.of(host));
+
+            assertThat(Availability.of(cluster.spec(), view, Diagnosis.NONE))
+                    .extracting(Condition::message)
+                    .containsExactly(
+                            "no restored member is responding",
+                            "dev-1 is still running with the data from before the restore, and may"
+                                    + " accept writes that the restore discards");
+        }
+    }
+}
