@@ -363,6 +363,10 @@
                         <runOrder>${tests.order}</runOrder>
                         <excludedGroups>${tests.excluded}</excludedGroups>
                         <skipTests>${skipUnitTests}</skipTests>
+                        <systemPropertyVariables>
+                            <!-- Gives each fork its own ports. -->
+                            <quorate.fork>${surefire.forkNumber}</quorate.fork>
+                        </systemPropertyVariables>
                         <!-- The console shows only results. Test output goes to target/surefire-reports. -->
                         <redirectTestOutputToFile>true</redirectTestOutputToFile>
                     </configuration>

@@ -27,10 +27,15 @@ import java.util.Set;
 public record MemberWithCertificates(Shell shell, HostSpec host, MemberFiles files) {
     public static final String MEMBER = "dev-1";
 
+    /// A port is chosen long before a test listens on it, so each test JVM needs a range that no
+    /// other uses.
+    private static final String FIRST_PORT =
+            Integer.toString(7_100 + 100 * Integer.getInteger("quorate.fork", 1));
+
     public static MemberWithCertificates in(Path stateRoot) throws IOException {
         var shell = new Shell(stateRoot);
         var spec =
-                new LocalClusterSpec(FreePorts.of(shell.stateRoot()), Set.of())
+                new LocalClusterSpec(FreePorts.from(FIRST_PORT), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, shell.stateRoot().resolve("data"));
         var host = spec.hosts().getFirst();
         var app = shell.environment().app();
