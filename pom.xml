@@ -358,15 +358,14 @@
                     <version>3.5.6</version>
                     <configuration>
                         <forkCount>${tests.forks}</forkCount>
-                        <argLine>${test.jvm.arguments} ${unit.jvm.arguments}</argLine>
+                        <!-- The fork number gives each JVM its own ports. In systemPropertyVariables it is empty. -->
+                        <argLine>
+                            ${test.jvm.arguments} ${unit.jvm.arguments} -Dquorate.fork=${surefire.forkNumber}
+                        </argLine>
                         <trimStackTrace>false</trimStackTrace>
                         <runOrder>${tests.order}</runOrder>
                         <excludedGroups>${tests.excluded}</excludedGroups>
                         <skipTests>${skipUnitTests}</skipTests>
-                        <systemPropertyVariables>
-                            <!-- Gives each fork its own ports. -->
-                            <quorate.fork>${surefire.forkNumber}</quorate.fork>
-                        </systemPropertyVariables>
                         <!-- The console shows only results. Test output goes to target/surefire-reports. -->
                         <redirectTestOutputToFile>true</redirectTestOutputToFile>
                     </configuration>
