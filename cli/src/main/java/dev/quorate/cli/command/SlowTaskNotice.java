@@ -7,6 +7,8 @@ import java.util.concurrent.TimeUnit;
 /// Prints the description of a task if the task is still running after two seconds. Close it when
 /// the task ends.
 public final class SlowTaskNotice implements AutoCloseable {
+    static final String THREAD = "slow-task-notice";
+
     private static final Duration DELAY = Duration.ofSeconds(2);
 
     private final CountDownLatch finished = new CountDownLatch(1);
@@ -20,7 +22,7 @@ public final class SlowTaskNotice implements AutoCloseable {
     static SlowTaskNotice of(Terminal terminal, String description, Duration delay) {
         var notice = new SlowTaskNotice();
         Thread.ofVirtual()
-                .name("slow-task-notice")
+                .name(THREAD)
                 .start(() -> notice.printUnlessFinished(terminal, description, delay));
         return notice;
     }

@@ -20,14 +20,17 @@ public final class WaitNotice {
     private volatile Stopwatch silence = Stopwatch.start();
     private volatile String announced = "";
 
-    /// Returns a writer whose output ends a silence when it is flushed.
+    /// Returns a writer whose output ends a silence when it is flushed. A [SlowTaskNotice] does
+    /// not, because it does not say what the task is waiting for.
     public PrintWriter watch(PrintStream stream) {
         return new PrintWriter(stream, true, StandardCharsets.UTF_8) {
             @Override
             public void flush() {
                 super.flush();
-                silence = Stopwatch.start();
-                announced = "";
+                if (!Thread.currentThread().getName().equals(SlowTaskNotice.THREAD)) {
+                    silence = Stopwatch.start();
+                    announced = "";
+                }
             }
         };
     }
