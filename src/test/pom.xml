@@ -130,9 +130,11 @@
                 <artifactId>maven-failsafe-plugin</artifactId>
                 <configuration>
                     <!-- These tests run little code for long, so C2 is limited to a few methods. That saves
-                         a quarter of the CPU time. -->
+                         a quarter of the CPU time. The daemon's Logback is on the class path too, and would log every
+                         byte of gRPC and S3 traffic. -->
                     <argLine>
                         ${test.jvm.arguments} -Dquorate.fork=${surefire.forkNumber}
+                        -Dslf4j.provider=org.slf4j.simple.SimpleServiceProvider -Dslf4j.internal.verbosity=WARN
                         -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput
                         -XX:CompilerDirectivesFile=${project.basedir}/hot-methods.json
                     </argLine>
