@@ -125,7 +125,7 @@ class SharedDaemonsIT {
             awaitArchiver(active);
             var standby = start(second);
             etcd.member(3).stop();
-            receiver.await("/first", "QuorateNoFailureTolerance", "firing");
+            receiver.await("/first", "QuorateMemberUnhealthy", "firing");
             DaemonTestCluster.signal(active.pid(), "STOP");
             try {
                 awaitArchiver(standby);
@@ -135,8 +135,8 @@ class SharedDaemonsIT {
             awaitRegistered(active);
             etcd.member(3).start();
 
-            receiver.await("/second", "QuorateNoFailureTolerance", "resolved");
-            assertThat(receiver.alerts("/first", "QuorateNoFailureTolerance")).hasSize(1);
+            receiver.await("/second", "QuorateMemberUnhealthy", "resolved");
+            assertThat(receiver.alerts("/first", "QuorateMemberUnhealthy")).hasSize(1);
             assertAllRestorable(prod, writer);
             assertThat(owners()).containsExactly(standby.pid());
         }
