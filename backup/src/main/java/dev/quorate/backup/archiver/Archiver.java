@@ -127,7 +127,7 @@ public final class Archiver {
                         setup.watchClient(),
                         setup.etcd(),
                         setup.sources(),
-                        new AuthChangeSnapshots(setup.bases(), resolver::users),
+                        new AuthChangeSnapshots(resolver::takeSnapshot, resolver::users),
                         resolver::takePendingSnapshot,
                         setup.settings(),
                         progress,
@@ -361,6 +361,9 @@ public final class Archiver {
                                 .formatted(now.revision(), last));
             }
             long behind = now.revision() - last;
+            if (behind == 0) {
+                resolver.caughtUp();
+            }
             if (behindMax == 0) {
                 // Allow twice the initial lag, because the first watch may fail immediately.
                 behindMax = Math.max(2 * behind, setup.settings().catchUpRevisionsMax());

@@ -50,6 +50,7 @@ final class ArchiverProgress {
     private Optional<RuntimeException> failure = Optional.empty();
     private AuthState auth = AuthState.UNKNOWN;
     private boolean usersChanged;
+    private boolean superseded;
     private long archivedRevision;
     private long clusterRevision;
     private long connections;
@@ -113,6 +114,7 @@ final class ArchiverProgress {
                         ? inStore
                         : Math.max(inStore, published.getOrDefault(in, 0L));
         rollback = Optional.empty();
+        superseded = false;
     }
 
     synchronized void connected(Endpoint to) {
@@ -222,6 +224,19 @@ final class ArchiverProgress {
 
     synchronized Optional<String> rollback() {
         return rollback;
+    }
+
+    /// Records the repository's current lineage, which any snapshot may have changed.
+    synchronized void currentLineage(LineageId current) {
+        if (!superseded && lineage.filter(followed -> !followed.equals(current)).isPresent()) {
+            superseded = true;
+            forks++;
+        }
+    }
+
+    /// Returns whether the chain belongs to a lineage that has been closed.
+    synchronized boolean superseded() {
+        return superseded;
     }
 
     /// Records that a new lineage was started after a rollback.

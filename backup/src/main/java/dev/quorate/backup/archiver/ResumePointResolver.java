@@ -142,6 +142,10 @@ final class ResumePointResolver {
     /// Returns the start of a new chain after the previous one could not be continued.
     ChainStart after(WatchOutcome ended) throws IOException, InterruptedException {
         long last = progress.receivedRevision();
+        if (!progress.status().lineage().equals(Optional.of(lineage()))) {
+            // A snapshot or a failed attempt has opened a successor, which has no gap to record.
+            return restart(lineage(), 0, "");
+        }
         return switch (ended) {
             case Compacted(var compactRevision) ->
                     restart(
@@ -162,19 +166,11 @@ final class ResumePointResolver {
                             "the members' watches skipped revisions %d to %d"
                                     .formatted(expected, found - 1));
             case Stalled(var reason) -> restart(lineage(), last, reason);
-            case RolledBack _ -> restart(successor(last), 0, "");
+            case RolledBack _ -> restart(openSuccessor(lineage(), last), 0, "");
             case Unconfirmed _ -> restart(lineage(), 0, "");
             case Stopped _, Lost _, SpoolFull _ ->
                     throw new IllegalStateException("the chain can still be continued: " + ended);
         };
-    }
-
-    /// Starts a successor lineage, unless an earlier failed attempt already started one.
-    private LineageId successor(long last) throws IOException, InterruptedException {
-        var closed = lineage();
-        return progress.status().lineage().equals(Optional.of(closed))
-                ? openSuccessor(closed, last)
-                : closed;
     }
 
     private LineageId openSuccessor(LineageId closed, long last)
@@ -301,6 +297,19 @@ final class ResumePointResolver {
         throw new IOException("cannot get the current revision from any member");
     }
 
+    /// Takes a snapshot beside a running chain. It ends the chain if it finds another history.
+    Base takeSnapshot(String reason) throws IOException, InterruptedException {
+        var base = setup.bases().take(reason);
+        progress.currentLineage(lineage());
+        return base;
+    }
+
+    /// Records that the chain has reached the cluster's revision, so a later compaction has not
+    /// outrun its base snapshot.
+    void caughtUp() {
+        lastBaseRevision = 0;
+    }
+
     /// Takes the pending base snapshot, if any. Call it periodically, from a thread other than the
     /// watch thread.
     void takePendingSnapshot() throws IOException, InterruptedException {
@@ -330,9 +339,12 @@ final class ResumePointResolver {
                     taken.isPresent()
                             ? Base.of(taken.get())
                             : setup.bases().take("the chain started without a snapshot");
-            recordGap(chain.lineage(), chain.kept(), base, chain.reason());
-            progress.baseStored(chain.lineage(), chain.start());
+            if (base.lineage().equals(chain.lineage())) {
+                recordGap(chain.lineage(), chain.kept(), base, chain.reason());
+                progress.baseStored(chain.lineage(), chain.start());
+            }
         }
+        progress.currentLineage(lineage());
         pendingSnapshot.taken(chain);
     }
 

@@ -11,6 +11,7 @@ import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
+import dev.quorate.backup.archiver.WatchOutcome.Unconfirmed;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ActiveSegment.FooterData;
@@ -140,6 +141,9 @@ final class WatchConsumer {
         progress.throwFailure();
         if (stopping.getAsBoolean()) {
             return Optional.of(new Stopped());
+        }
+        if (progress.superseded()) {
+            return Optional.of(new Unconfirmed(active.revision()));
         }
         var rollback = progress.rollback();
         if (rollback.isPresent()) {

@@ -24,7 +24,7 @@ sealed interface WatchOutcome {
     record RolledBack(String how) implements WatchOutcome {}
 
     /// The connection was lost before anything was archived, so no revision can show that the
-    /// cluster is still the one in the base snapshot.
+    /// cluster is still the one in the base snapshot. Or a snapshot has closed the chain's lineage.
     record Unconfirmed(long revision) implements WatchOutcome {}
 
     /// The spool reached its size limit because uploads are not keeping up.

@@ -1,8 +1,10 @@
 package dev.quorate.backup.archiver;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
@@ -191,6 +193,61 @@ class ArchiveInterruptionTest {
                 .singleElement()
                 .returns(11L, Gap::first)
                 .returns(49L, Gap::last);
+    }
+
+    @Test
+    void followsTheLineageThatItsPendingSnapshotOpens() throws Exception {
+        var repository = BackupRepository.open(store, "test");
+        revision = 100;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        watches.add(watchOf(() -> Optional.of(new Message.Canceled(50, "compacted"))));
+        watches.add(
+                watchOf(() -> {
+                    snapshots =
+                            _ ->
+                                    new Base(
+                                            repository.openSuccessor(
+                                                    LINEAGE, 10, key, Instant.EPOCH),
+                                            100,
+                                            50,
+                                            Instant.EPOCH);
+                    assertThatCode(archiver::takePendingSnapshot).doesNotThrowAnyException();
+                    return Optional.empty();
+                }));
+        watches.add(
+                watchOf(() -> {
+                    archiver.stop();
+                    return Optional.of(changed(101));
+                }));
+
+        assertTimeoutPreemptively(Duration.ofMinutes(1), archiver::archive);
+        publishAll();
+
+        assertThat(log.newest(LINEAGE)).isEmpty();
+        assertThat(log.newest(repository.lineages(key.verifyingKey()).current(LINEAGE)))
+                .isPresent();
+        assertThat(log.catalog().gaps()).isEmpty();
+    }
+
+    @Test
+    void takesSnapshotFirstWhenAnIdleChainIsCompacted() throws Exception {
+        revision = 10;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 100, 50, Instant.EPOCH));
+        watches.add(
+                watchOf(() -> {
+                    revision = 100;
+                    return Optional.of(new Message.Canceled(50, "compacted"));
+                }));
+        watches.add(
+                watchOf(() -> {
+                    archiver.stop();
+                    return Optional.of(changed(101));
+                }));
+
+        archiver.archive();
+
+        assertThat(bases).isEmpty();
     }
 
     @Test
