@@ -13,6 +13,7 @@ import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.Intent.Promote;
 import dev.quorate.manager.plan.model.Intent.Remove;
 import dev.quorate.manager.plan.model.Intent.Repair;
+import dev.quorate.manager.plan.model.Intent.Replace;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.plan.model.PlanStep.PrepareHost;
 import dev.quorate.manager.plan.model.PlanStep.PromoteLearner;
@@ -70,7 +71,14 @@ record LearnerPlanner(PlanContext context) {
     /// snapshot, the learner never receives it and waits 7s (`publishV3` and `ReqTimeout` in
     /// `server/etcdserver`, 3.4 to 3.7). After a restart with the transferred data, it serves
     /// immediately.
+    ///
+    /// A member that is still being replaced may have diverged. A restarted learner would then fail
+    /// etcd's initial corruption check, which compares it with every peer.
     private Optional<Decision> restartIfStuck(MemberView learner) {
+        if (context.operation().intent() instanceof Replace replace
+                && context.view().member(replace.target()).isPresent()) {
+            return Optional.empty();
+        }
         return learner.host()
                 .filter(host -> missedPublish(learner, host))
                 .map(host ->

@@ -86,10 +86,24 @@ class LearnerPlannerTest {
                 .allSatisfy(decision -> assertThat(decision).isInstanceOf(Wait.class));
     }
 
+    /// etcd compares a restarted member with all peers, including one that has diverged.
+    @Test
+    void doesNotRestartLearnerWhileTheReplacedMemberIsPresent() {
+        var replace = new Intent.Replace(id(1), Optional.empty());
+
+        assertThat(silentLearner(replace, "c-3", Shape.INDEX, 1, Shape.NOW.plusSeconds(1)))
+                .isInstanceOf(Wait.class);
+    }
+
+    private static Decision silentLearner(String name, long logEnd, int starts, Instant now) {
+        return silentLearner(RECONCILE, name, logEnd, starts, now);
+    }
+
     /// @param name the name that the learner has published
     /// @param logEnd the last index in its log on disk
     /// @param starts the number of times it was started
-    private static Decision silentLearner(String name, long logEnd, int starts, Instant now) {
+    private static Decision silentLearner(
+            Intent intent, String name, long logEnd, int starts, Instant now) {
         var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
         var view = shape.view();
         var list = view.membership().orElseThrow();
@@ -114,8 +128,8 @@ class LearnerPlannerTest {
                         Optional.empty(),
                         new NoResponse("no answer"),
                         new HostView.Diagnostics(OptionalLong.of(logEnd), "", List.of())));
-        var asking = shape.history(RECONCILE);
-        var open = new OpenOperation("op-1", RECONCILE, Shape.NOW, Shape.NOW, Map.of("h3", starts));
+        var asking = shape.history(intent);
+        var open = new OpenOperation("op-1", intent, Shape.NOW, Shape.NOW, Map.of("h3", starts));
         return new Planner()
                 .decide(
                         shape.spec(3),
