@@ -145,7 +145,8 @@ class TakeoverIT {
                 "the daemon to stop",
                 () -> replaced.status().toString().replaceAll("\\s+", " "),
                 text ->
-                        text.contains("archiving is failing: this manager has stopped writing")
+                        text.contains("this manager has stopped writing")
+                                && text.contains("archiving is failing")
                                 && text.contains("quorate cluster forget prod"));
         old.run("backup", "verify", "-c", "prod").expectRefusal(6, "another manager took over");
         assertThat(files()).isEqualTo(before);

@@ -202,32 +202,60 @@ class FailingMemberIT {
         }
     }
 
+    /// Runs in its own JVM, because all clients of a JVM share one thread.
     @Test
     void closeStopsAllThreads() throws Exception {
-        etcd.close();
-        await().atMost(THREAD_EXIT_TIMEOUT)
-                .pollInSameThread()
-                .until(() -> connectionThreads().isEmpty());
-        var before = Thread.getAllStackTraces().keySet();
-        var another = new GrpcEtcd(cluster.tls());
-        for (var each : cluster.members()) {
-            another.probe(each.endpoint(), DEADLINE);
+        var client = cluster.tls().client().orElseThrow();
+        var process =
+                new ProcessBuilder(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-cp",
+                                System.getProperty("java.class.path"),
+                                Closing.class.getName(),
+                                cluster.tls().caFile().orElseThrow().toString(),
+                                client.certFile().toString(),
+                                client.keyFile().toString(),
+                                Integer.toString(member.endpoint().port()),
+                                Integer.toString(Ports.free()))
+                        .redirectErrorStream(true)
+                        .start();
+
+        try (var output = process.inputReader()) {
+            var printed = output.readAllAsString();
+            assertThat(process.waitFor()).as(printed).isZero();
         }
-        another.probe(new Endpoint("127.0.0.1", Ports.free()), DEADLINE);
-        assertThat(connectionThreads()).hasSize(1);
+    }
 
-        another.close();
+    static final class Closing {
+        private Closing() {}
 
-        // The event loop has stopped, but its thread may still be exiting.
-        await().atMost(THREAD_EXIT_TIMEOUT)
-                .pollInSameThread()
-                .until(() -> connectionThreads().isEmpty());
-        assertThat(Thread.getAllStackTraces().keySet())
-                .filteredOn(thread -> !before.contains(thread))
-                .filteredOn(Predicate.not(FailingMemberIT::belongsToTheVirtualMachine))
-                .isEmpty();
-        assertThatThrownBy(() -> another.probe(member.endpoint(), DEADLINE))
-                .isInstanceOf(IllegalStateException.class);
+        /// @param args the CA, certificate and key files, a member's port, and an unused port
+        static void main(String[] args) throws Exception {
+            var tls =
+                    ClientCredentials.mutualTls(
+                            Path.of(args[0]), Path.of(args[1]), Path.of(args[2]));
+            var member = new Endpoint("127.0.0.1", Integer.parseInt(args[3]));
+            var before = Thread.getAllStackTraces().keySet();
+            var etcd = new GrpcEtcd(tls);
+            assertThat(etcd.probe(member, THREAD_EXIT_TIMEOUT).problem()).isEmpty();
+            etcd.probe(new Endpoint("127.0.0.1", Integer.parseInt(args[4])), DEADLINE);
+            assertThat(connectionThreads()).hasSize(1);
+
+            etcd.close();
+
+            // The event loop has stopped, but its thread may still be exiting.
+            await().atMost(THREAD_EXIT_TIMEOUT)
+                    .pollInSameThread()
+                    .untilAsserted(() ->
+                            assertThat(Thread.getAllStackTraces().keySet())
+                                    .filteredOn(thread -> !before.contains(thread))
+                                    .filteredOn(
+                                            Predicate.not(
+                                                    FailingMemberIT::belongsToTheVirtualMachine))
+                                    .isEmpty());
+            assertThatThrownBy(() -> etcd.probe(member, DEADLINE))
+                    .isInstanceOf(IllegalStateException.class);
+        }
     }
 
     private static Set<String> connectionThreads() {

@@ -32,7 +32,7 @@ public final class TestHost {
 
     /// Returns the host's IPv6 address. It is assigned only if this machine's kernel has IPv6.
     public String ipv6Address() {
-        return address.replaceFirst("10\\.213\\.(\\d+)\\.(\\d+)", "fd71:213:0:$1::$2");
+        return address.replaceFirst("10\\.213\\.(\\d+)\\.(\\d+)", "fd71:213:0:1$1::$2");
     }
 
     /// Runs a command as root. It does not use the network, so it works on a disconnected host.

@@ -814,6 +814,8 @@ class KubeRestoreIT {
                     + " 'fd00:96::78'], ports: [{name: a, port: 80, nodePort: 30011}, {name: b,"
                     + " port: 81, nodePort: 30012}]}}");
         delete("-n", "ports", "service/old");
+        // The API server's repair loop may allocate the address of a short-lived Service again.
+        plane.kubectl("delete", "ipaddress", "10.96.0.78", "fd00:96::78", "--ignore-not-found");
         plane.apply(
                 documents(
                         "ports",
@@ -821,12 +823,12 @@ class KubeRestoreIT {
                                 + " NodePort, clusterIP: 10.96.0.78, ports: [{port: 80, nodePort:"
                                 + " 30011}]}}"));
 
-        restore("service/old", "-n", "ports", "--yes").expect(0);
+        var restored = restore("service/old", "-n", "ports", "--yes").expect(0);
 
         var spec = get("ports", "service/old").path("spec");
         assertThat(spec.at("/ports/1/nodePort").asInt()).isEqualTo(30012);
         assertThat(spec.at("/healthCheckNodePort").asInt()).isEqualTo(30013);
-        assertThat(spec.at("/clusterIPs/1").asString()).isEqualTo("fd00:96::78");
+        assertThat(spec.at("/clusterIPs/1").asString()).as("%s", restored).isEqualTo("fd00:96::78");
     }
 
     @Test
