@@ -5,7 +5,6 @@ import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
-import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ChainKeys;
@@ -74,8 +73,7 @@ public final class ClusterArchiver implements AutoCloseable {
         var lineage =
                 LineageId.of(view.membership().orElseThrow().clusterId(), record.incarnation());
         var key = cluster.pki().signer();
-        var repository =
-                BackupRepository.open(context.store(), cluster.name()).trusting(key.verifyingKey());
+        var repository = BackupRepository.of(context.store(), context.storeAddress(), cluster);
         var changes = new GrpcWatchClient(cluster.credentials());
         var setup =
                 new ArchiverSetup(
@@ -86,7 +84,7 @@ public final class ClusterArchiver implements AutoCloseable {
                         new Members(cluster),
                         reason -> base(cluster, repository, context, reason),
                         repository,
-                        ChangeLog.of(context.store(), cluster),
+                        repository.log(key.verifyingKey()),
                         context.storeAddress().identity(),
                         key,
                         ChainKeys.of(cluster),

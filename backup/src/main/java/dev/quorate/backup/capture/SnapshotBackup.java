@@ -119,6 +119,7 @@ public final class SnapshotBackup {
                         .lineages(signer.verifyingKey())
                         .current(LineageId.of(membership.clusterId(), record.incarnation()));
         var scratch = ScratchDirectory.at(cluster.state().scratch());
+        boolean streaming = archiverIsStreaming();
         // Read this first, because the archive keeps advancing during the snapshot.
         var newest = repository.log(signer.verifyingKey()).newest(lineage);
         long archived =
@@ -165,7 +166,8 @@ public final class SnapshotBackup {
                             "%016x".formatted(membership.clusterId()),
                             recipients,
                             signer,
-                            lock);
+                            lock,
+                            Optional.of(archived).filter(_ -> streaming));
             var last =
                     SnapshotEnd.file(cluster.state())
                             .readIfValid()
@@ -222,6 +224,7 @@ public final class SnapshotBackup {
                         manifest.takenAt(),
                         ClusterReconciler.USER);
             }
+            repository.index().publish(signer);
             return new Result(manifest, verification, warnings, download.corruptSource());
         } finally {
             Files.deleteIfExists(file);
@@ -272,12 +275,15 @@ public final class SnapshotBackup {
     /// suspect. The owner of an external cluster may restore it at any time. A connected archiver
     /// decides this itself, with the confirmation of a second member.
     private boolean followsReplacement(boolean forArchiver) throws IOException {
-        var streaming =
-                ArchiverHeartbeat.read(cluster.state())
-                        .filter(heartbeat -> heartbeat.running(clock.instant()))
-                        .filter(heartbeat ->
-                                heartbeat.state().equals(ArchiverStatus.State.STREAMING.text()));
-        return cluster.isExternal() && (forArchiver || streaming.isEmpty());
+        return cluster.isExternal() && (forArchiver || !archiverIsStreaming());
+    }
+
+    private boolean archiverIsStreaming() throws IOException {
+        return ArchiverHeartbeat.read(cluster.state())
+                .filter(heartbeat -> heartbeat.running(clock.instant()))
+                .filter(heartbeat ->
+                        heartbeat.state().equals(ArchiverStatus.State.STREAMING.text()))
+                .isPresent();
     }
 
     /// The cluster identity, keys and lock that an upload needs.
@@ -287,9 +293,11 @@ public final class SnapshotBackup {
             String clusterId,
             AgeRecipients recipients,
             SigningKey signer,
-            HeldLock lock) {
+            HeldLock lock,
+            Optional<Long> archived) {
         UploadContext in(LineageId other) {
-            return new UploadContext(clusterUid, other, clusterId, recipients, signer, lock);
+            return new UploadContext(
+                    clusterUid, other, clusterId, recipients, signer, lock, Optional.empty());
         }
     }
 
@@ -304,7 +312,7 @@ public final class SnapshotBackup {
                         context.lineage(),
                         context.clusterId(),
                         snapshot.etcdVersion(),
-                        snapshot.source(),
+                        snapshot.source().withArchive(context.archived()),
                         snapshot.revision(),
                         toolVersion,
                         snapshot.takenAt(),

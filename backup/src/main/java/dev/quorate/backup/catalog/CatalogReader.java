@@ -55,10 +55,21 @@ public final class CatalogReader {
     private final BackupStore store;
     private final RepositoryLayout layout;
     private final Optional<VerifyingKey> trusted;
+    private final RecordIndex.Pass records;
 
     /// @param trusted a key that may also hold and verify the backups of its predecessors
     public CatalogReader(
             BackupStore store, RepositoryLayout layout, Optional<VerifyingKey> trusted) {
+        this(store, layout, trusted, RecordIndex.none(store, layout));
+    }
+
+    /// Creates a reader for one use, which fetches only the documents that the index lacks.
+    public CatalogReader(
+            BackupStore store,
+            RepositoryLayout layout,
+            Optional<VerifyingKey> trusted,
+            RecordIndex index) {
+        this.records = index.read(layout.snapshots(), layout.verifications());
         this.trusted = trusted;
         this.store = store;
         this.layout = layout;
@@ -131,6 +142,7 @@ public final class CatalogReader {
                     backups.add(completed.backup());
                     completed.hold().ifPresent(unreadable::add);
                 });
+        records.save();
         return new Catalog(layout.cluster(), backups, orphans, unreadable.list());
     }
 
@@ -184,24 +196,25 @@ public final class CatalogReader {
             objects.forEach(object ->
                     RepositoryLayout.parseBackupKey(object.key(), layout.verifications())
                             .map(place -> names.get(new BackupFolder(place, Map.of()).name()))
-                            .ifPresent(known -> known.add(object.key())));
+                            .ifPresent(known -> known.add(object)));
         }
         return names;
     }
 
     private Read read(BackupFolder found) throws IOException {
-        if (!found.parts().containsKey(RepositoryLayout.MANIFEST)) {
+        var listed = found.parts().get(RepositoryLayout.MANIFEST);
+        if (listed == null) {
             return new Read.NoManifest(found);
         }
         var place = found.place();
         var key = layout.manifest(place.lineage(), place.id());
         try {
-            var bytes = SmallObject.read(store, key);
-            var json = SignedJson.read(bytes);
-            if (!trusts(json.signatureStatus()) && bytes.length > UNTRUSTED_BYTES_MAX) {
+            var document = document(listed);
+            var json = document.json();
+            if (!trusts(json.signatureStatus()) && document.bytes() > UNTRUSTED_BYTES_MAX) {
                 throw new DocumentException(
                         "the manifest is not signed by a trusted key, and is unusually large (%s)"
-                                .formatted(Text.size(bytes.length)));
+                                .formatted(Text.size(document.bytes())));
             }
             var manifest = json.as(Manifest.class);
             if (!manifest.cluster().equals(layout.cluster())
@@ -219,6 +232,32 @@ public final class CatalogReader {
         } catch (NoSuchFileException deleted) {
             return new Read.Gone();
         }
+    }
+
+    private record Document(SignedJson json, int bytes) {}
+
+    /// Reads a document from the index if a copy with a valid signature is there.
+    private Document document(StoredObject listed) throws IOException {
+        var copy = records.find(listed);
+        if (copy.isPresent()) {
+            try {
+                var document = parse(listed, copy.get());
+                if (document.json().signatureStatus() instanceof SignatureStatus.Signed) {
+                    return document;
+                }
+            } catch (DocumentException damaged) {
+                // The store decides.
+            }
+        }
+        return parse(listed, SmallObject.read(store, listed.key()));
+    }
+
+    private Document parse(StoredObject listed, byte[] bytes) throws DocumentException {
+        var json = SignedJson.read(bytes);
+        if (trusts(json.signatureStatus())) {
+            records.keep(listed, bytes);
+        }
+        return new Document(json, bytes.length);
     }
 
     private Completed complete(Read.Usable read, Map<String, VerificationRecordNames> names)
@@ -271,13 +310,13 @@ public final class CatalogReader {
             VerificationRecordNames names, Manifest manifest, SignatureStatus signatureStatus)
             throws IOException {
         // A record can be first in several lists; read it only once.
-        var read = new LinkedHashMap<ObjectKey, Optional<VerificationRecord>>();
+        var read = new LinkedHashMap<StoredObject, Optional<VerificationRecord>>();
         for (var candidates : names.candidates()) {
-            for (var key : candidates) {
-                if (!read.containsKey(key)) {
-                    read.put(key, verification(key, manifest, signatureStatus));
+            for (var listed : candidates) {
+                if (!read.containsKey(listed)) {
+                    read.put(listed, verification(listed, manifest, signatureStatus));
                 }
-                if (read.getOrDefault(key, Optional.empty()).isPresent()) {
+                if (read.getOrDefault(listed, Optional.empty()).isPresent()) {
                     break;
                 }
             }
@@ -288,9 +327,10 @@ public final class CatalogReader {
     /// Accepts a record only if the backup's owner signed it and it refers to the same stored
     /// bytes.
     private Optional<VerificationRecord> verification(
-            ObjectKey key, Manifest manifest, SignatureStatus signatureStatus) throws IOException {
+            StoredObject listed, Manifest manifest, SignatureStatus signatureStatus)
+            throws IOException {
         try {
-            var json = SignedJson.read(SmallObject.read(store, key));
+            var json = document(listed).json();
             if (!(signatureStatus instanceof SignatureStatus.Signed(var signer)
                     && json.signatureStatus().isSignedBy(signer))) {
                 return Optional.empty();
@@ -299,7 +339,7 @@ public final class CatalogReader {
             return verification.id().equals(manifest.id())
                             && verification.lineage().equals(manifest.lineage())
                             && verification.stored().equals(manifest.stored())
-                            && layout.verification(verification).equals(key)
+                            && layout.verification(verification).equals(listed.key())
                     ? Optional.of(verification)
                     : Optional.empty();
         } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {

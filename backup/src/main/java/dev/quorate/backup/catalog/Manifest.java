@@ -66,7 +66,18 @@ public record Manifest(
     ///
     /// @param barrierRevision the member's revision after a linearizable read just before the
     ///   snapshot
-    public record Source(String name, MemberId member, long barrierRevision) {}
+    /// @param archivedRevision the revision that the archive had reached; empty unless the archiver
+    ///   was streaming
+    public record Source(
+            String name, MemberId member, long barrierRevision, Optional<Long> archivedRevision) {
+        public Source(String name, MemberId member, long barrierRevision) {
+            this(name, member, barrierRevision, Optional.empty());
+        }
+
+        public Source withArchive(Optional<Long> revision) {
+            return new Source(name, member, barrierRevision, revision);
+        }
+    }
 
     /// @param revision etcd's auth revision, which changes with users and roles
     public record Auth(boolean enabled, long revision) {}

@@ -23,6 +23,11 @@ public record RepositoryLayout(String cluster) {
         return key("cluster.json");
     }
 
+    /// Returns the key of the [RecordIndex].
+    public ObjectKey index() {
+        return key("index");
+    }
+
     public ObjectKey escrow() {
         return key("escrow.age");
     }

@@ -1,7 +1,7 @@
 package dev.quorate.backup.catalog;
 
 import dev.quorate.backup.format.VerificationLevel;
-import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.StoredObject;
 
 import java.util.Comparator;
 import java.util.List;
@@ -23,23 +23,23 @@ final class VerificationRecordNames {
     /// Limits each list, because anyone who can write to the store can add names.
     private static final int CANDIDATES_MAX = 20;
 
-    private final Map<String, NavigableSet<ObjectKey>> byPrefix = new TreeMap<>();
+    private final Map<String, NavigableSet<StoredObject>> byPrefix = new TreeMap<>();
 
-    void add(ObjectKey key) {
-        add("", key);
+    void add(StoredObject record) {
+        add("", record);
         DECISIVE_LEVELS.stream()
                 .map(level -> level.text() + "-")
-                .filter(name(key)::startsWith)
-                .forEach(prefix -> add(prefix, key));
+                .filter(name(record)::startsWith)
+                .forEach(prefix -> add(prefix, record));
     }
 
-    private void add(String prefix, ObjectKey key) {
+    private void add(String prefix, StoredObject record) {
         var newestFirst =
                 Comparator.comparing(VerificationRecordNames::time)
                         .reversed()
-                        .thenComparing(Comparator.naturalOrder());
+                        .thenComparing(StoredObject::key);
         var keys = byPrefix.computeIfAbsent(prefix, _ -> new TreeSet<>(newestFirst));
-        keys.add(key);
+        keys.add(record);
         if (keys.size() > CANDIDATES_MAX) {
             keys.removeLast();
         }
@@ -48,16 +48,17 @@ final class VerificationRecordNames {
     /// Returns lists of keys, newest first: one of all records, and one for each level that a
     /// weaker verification does not override. The caller uses the first trusted record of each
     /// list, so a few planted records cannot hide a real one.
-    List<List<ObjectKey>> candidates() {
+    List<List<StoredObject>> candidates() {
         return byPrefix.values().stream().map(List::copyOf).toList();
     }
 
-    private static String name(ObjectKey key) {
-        return key.text().substring(key.text().lastIndexOf('/') + 1);
+    private static String name(StoredObject record) {
+        var key = record.key().text();
+        return key.substring(key.lastIndexOf('/') + 1);
     }
 
-    private static String time(ObjectKey key) {
-        var name = name(key);
+    private static String time(StoredObject record) {
+        var name = name(record);
         return name.substring(name.indexOf('-') + 1);
     }
 }

@@ -7,6 +7,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.UnusableObjects;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -35,8 +36,6 @@ import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
-import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,7 +51,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Reads and writes the archive of one cluster in a store. The store is the only source of truth,
@@ -72,16 +70,16 @@ public final class ChangeLog {
     private final SegmentFetcher fetcher;
     private final VerifyingKey trusted;
     private final AgeIdentities identities;
-    private final Optional<Path> cacheFile;
+    private final RecordIndex index;
 
     private ChangeLog(
             BackupStore store,
             RepositoryLayout layout,
             VerifyingKey trusted,
             AgeIdentities identities,
-            Optional<Path> cacheFile) {
+            RecordIndex index) {
         this.identities = identities;
-        this.cacheFile = cacheFile;
+        this.index = index;
         this.store = store;
         this.layout = layout;
         this.trusted = trusted;
@@ -93,37 +91,19 @@ public final class ChangeLog {
     /// @param cluster the cluster name, which is its folder in the store
     /// @param trusted the key that must have signed each segment
     public static ChangeLog open(BackupStore store, String cluster, VerifyingKey trusted) {
+        var layout = new RepositoryLayout(cluster);
         return new ChangeLog(
-                store,
-                new RepositoryLayout(cluster),
-                trusted,
-                AgeIdentities.NONE,
-                Optional.empty());
-    }
-
-    /// Opens the archive of a managed cluster, with segment footers cached in its state directory.
-    public static ChangeLog of(BackupStore store, Cluster cluster) throws IOException {
-        return open(store, cluster.name(), cluster.pki().signer().verifyingKey())
-                .cachedIn(cluster.state());
+                store, layout, trusted, AgeIdentities.NONE, RecordIndex.none(store, layout));
     }
 
     /// Returns a copy that decrypts segments with these identities.
     public ChangeLog withIdentities(AgeIdentities newIdentities) {
-        return new ChangeLog(store, layout, trusted, newIdentities, cacheFile);
+        return new ChangeLog(store, layout, trusted, newIdentities, index);
     }
 
-    /// Returns a copy that caches segment footers in the cluster's state directory, so that later
-    /// catalogs fetch only new footers. Caching is skipped if this process should not write there,
-    /// because the daemon could not read the file.
-    public ChangeLog cachedIn(StoredClusterState state) {
-        return state.writable()
-                ? cachedIn(state.directory().resolve("records").resolve("segments"))
-                : this;
-    }
-
-    /// @param file created on demand
-    ChangeLog cachedIn(Path file) {
-        return new ChangeLog(store, layout, trusted, identities, Optional.of(file));
+    /// Returns a copy whose catalog fetches only the footers that the index lacks.
+    public ChangeLog indexed(RecordIndex records) {
+        return new ChangeLog(store, layout, trusted, identities, records);
     }
 
     /// Checks that the segments can be decrypted, before any is downloaded.
@@ -139,13 +119,13 @@ public final class ChangeLog {
         }
     }
 
-    private record Listed(ObjectKey key, RepositoryLayout.SegmentLocation place, long bytes) {}
+    private record Listed(StoredObject object, RepositoryLayout.SegmentLocation place) {}
 
     private Stream<Listed> listed(String folder) throws IOException {
         return store.list(folder)
                 .flatMap(object ->
                         RepositoryLayout.parseSegmentKey(object.key(), layout.log())
-                                .map(place -> new Listed(object.key(), place, object.bytes()))
+                                .map(place -> new Listed(object, place))
                                 .stream());
     }
 
@@ -153,11 +133,11 @@ public final class ChangeLog {
     public LogCatalog catalog() throws IOException {
         var entries = new ArrayList<Entry>();
         var unusable = new UnusableObjects<>(Unusable::key, Unusable::new);
-        var cache = cacheFile.map(SegmentCache::open);
+        var records = index.read(layout.log());
         try (var listed = listed(layout.log())) {
             ConcurrentReads.forEach(
                     listed,
-                    one -> fetcher.readFooter(one.key(), one.place(), one.bytes(), cache),
+                    one -> fetcher.readFooter(one.object(), one.place(), records),
                     footer -> {
                         switch (footer) {
                             case FooterResult.Usable(var entry) when isSurplus(entry, entries) -> {
@@ -165,8 +145,7 @@ public final class ChangeLog {
                                         new Unusable(
                                                 entry.key(),
                                                 "is one of too many copies of a segment"));
-                                cache.ifPresent(known ->
-                                        known.forget(entry.key(), entry.segment().objectBytes()));
+                                records.forget(entry.key());
                             }
                             case FooterResult.Usable(var entry) -> entries.add(entry);
                             case FooterResult.Rejected(var why, _) -> unusable.add(why);
@@ -174,11 +153,7 @@ public final class ChangeLog {
                         }
                     });
         }
-        cache.ifPresent(used ->
-                used.save(
-                        entries.stream()
-                                .map(entry -> entry.key().text())
-                                .collect(Collectors.toSet())));
+        records.save();
         var gaps = gaps(unusable::add);
         return new LogCatalog(layout.cluster(), entries, gaps, unusable.list());
     }
@@ -243,10 +218,12 @@ public final class ChangeLog {
                                     Comparator.comparingLong(
                                                     (Listed at) -> at.place().name().last())
                                             .thenComparing(
-                                                    Listed::key, Comparator.reverseOrder())));
+                                                    at -> at.object().key(),
+                                                    Comparator.reverseOrder())));
         }
+        var uncached = RecordIndex.none(store, layout).read();
         for (var at : listed) {
-            switch (fetcher.readFooter(at.key(), at.place(), at.bytes(), Optional.empty())) {
+            switch (fetcher.readFooter(at.object(), at.place(), uncached)) {
                 case FooterResult.Usable(var entry) -> {
                     return Optional.of(entry);
                 }

@@ -2,6 +2,7 @@ package dev.quorate.backup.log;
 
 import com.google.common.io.ByteStreams;
 
+import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.StoredInput;
@@ -18,6 +19,7 @@ import dev.quorate.backup.log.segment.SegmentFormat;
 import dev.quorate.backup.log.segment.SegmentHeader;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.ByteArrayInputStream;
@@ -30,7 +32,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Reads segments from a store: only the footer for the catalog, or the whole object for its
@@ -61,58 +62,57 @@ final class SegmentFetcher {
         record Gone() implements FooterResult {}
     }
 
-    /// @param size the object size from the listing
+    /// @param records the index to take the footer from and to keep it in
     FooterResult readFooter(
-            ObjectKey key,
+            StoredObject listed,
             RepositoryLayout.SegmentLocation location,
-            long size,
-            Optional<SegmentCache> cache)
+            RecordIndex.Pass records)
             throws IOException {
+        var copy = records.find(listed);
+        if (copy.isPresent()) {
+            try {
+                return usable(listed, location, copy.get(), records);
+            } catch (SegmentException damaged) {
+                // The store decides.
+            }
+        }
         try {
-            var cached =
-                    cache.flatMap(known -> known.find(key, size)).flatMap(SegmentFetcher::decoded);
-            var segment = cached.isPresent() ? cached.get() : footer(key, location, size, cache);
-            SegmentFile.requireName(segment, size, location.lineage(), location.name());
-            SegmentFile.requireSigner(segment, trusted);
-            return new FooterResult.Usable(new LogCatalog.Entry(key, location.name(), segment));
+            return fetchFooter(listed, location, records);
         } catch (SegmentException unusable) {
             return new FooterResult.Rejected(
-                    new Unusable(key, unusable), unusable.kind() == Kind.UNREADABLE);
+                    new Unusable(listed.key(), unusable), unusable.kind() == Kind.UNREADABLE);
         } catch (NoSuchFileException gone) {
             return new FooterResult.Gone();
         }
     }
 
-    /// Returns empty if the cached footer is corrupt, so that it is fetched again.
-    private static Optional<Segment> decoded(byte[] footer) {
-        try {
-            return Optional.of(SegmentFooter.decode(footer));
-        } catch (SegmentException damaged) {
-            return Optional.empty();
-        }
+    /// @param tail bytes that end with the footer
+    private FooterResult usable(
+            StoredObject listed,
+            RepositoryLayout.SegmentLocation location,
+            byte[] tail,
+            RecordIndex.Pass records)
+            throws SegmentException {
+        var segment = SegmentFooter.decode(tail);
+        SegmentFile.requireSigner(segment, trusted);
+        SegmentFile.requireName(segment, listed.bytes(), location.lineage(), location.name());
+        int from = tail.length - SegmentFooter.length(tail);
+        records.keep(listed, from == 0 ? tail : Arrays.copyOfRange(tail, from, tail.length));
+        return new FooterResult.Usable(
+                new LogCatalog.Entry(listed.key(), location.name(), segment));
     }
 
-    private Segment footer(
-            ObjectKey key,
+    private FooterResult fetchFooter(
+            StoredObject listed,
             RepositoryLayout.SegmentLocation location,
-            long size,
-            Optional<SegmentCache> cache)
+            RecordIndex.Pass records)
             throws IOException {
+        var key = listed.key();
+        long size = listed.bytes();
         try {
             long from = Math.max(0, size - SegmentFormat.FOOTER_BYTES_MAX);
-            var tail = read(key, from, SegmentFormat.FOOTER_BYTES_MAX);
-            var segment = SegmentFooter.decode(tail);
-            SegmentFile.requireSigner(segment, trusted);
-            SegmentFile.requireName(segment, size, location.lineage(), location.name());
-            if (cache.isPresent()) {
-                int length = SegmentFooter.length(tail);
-                cache.get()
-                        .add(
-                                key,
-                                size,
-                                Arrays.copyOfRange(tail, tail.length - length, tail.length));
-            }
-            return segment;
+            return usable(
+                    listed, location, read(key, from, SegmentFormat.FOOTER_BYTES_MAX), records);
         } catch (SegmentException unusable) {
             if (unusable.kind() == Kind.CORRUPT) {
                 // The header gives a better diagnosis: the object may be truncated or not a

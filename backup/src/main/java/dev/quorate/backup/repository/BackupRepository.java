@@ -17,18 +17,22 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.PrunedBackups;
+import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.catalog.UntrustedRecords;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.store.BackupStore;
@@ -38,12 +42,15 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
@@ -52,20 +59,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Reads and writes the backups of one cluster in a store. The store is the only source of truth;
-/// nothing is cached.
+/// Reads and writes the backups of one cluster in a store. The store is the only source of truth.
 public final class BackupRepository {
     private final BackupStore store;
     private final RepositoryLayout layout;
     private final AgeIdentities identities;
     private final RepositoryOwnership ownership;
     private final Optional<VerifyingKey> signer;
+    private final RecordIndex index;
 
     private BackupRepository(
             BackupStore store,
             RepositoryLayout layout,
             AgeIdentities identities,
-            Optional<VerifyingKey> signer) {
+            Optional<VerifyingKey> signer,
+            RecordIndex index) {
+        this.index = index;
         this.signer = signer;
         this.store = store;
         this.layout = layout;
@@ -77,19 +86,54 @@ public final class BackupRepository {
     ///
     /// @param cluster the cluster name, which is its folder in the store
     public static BackupRepository open(BackupStore store, String cluster) {
+        var layout = new RepositoryLayout(cluster);
         return new BackupRepository(
-                store, new RepositoryLayout(cluster), AgeIdentities.NONE, Optional.empty());
+                store,
+                layout,
+                AgeIdentities.NONE,
+                Optional.empty(),
+                RecordIndex.none(store, layout));
+    }
+
+    /// Opens the repository of a cluster in the state directory, where it keeps a [RecordIndex]. It
+    /// keeps none if this process should not write there, because the daemon could not read it.
+    public static BackupRepository of(BackupStore store, StoreAddress address, Cluster cluster)
+            throws IOException {
+        var key = cluster.pki().signer().verifyingKey();
+        var name = "index-%08x".formatted(address.identity().hashCode());
+        var file =
+                Optional.of(cluster.state().directory().resolve("records").resolve(name))
+                        .filter(_ -> cluster.state().writable() && address.time().isEmpty());
+        return open(store, cluster.name()).trusting(key).indexed(key, file);
+    }
+
+    /// Returns a copy that uses a [RecordIndex].
+    ///
+    /// @param key the key that must have signed the stored index
+    /// @param file the local copy of the index
+    public BackupRepository indexed(VerifyingKey key, Optional<Path> file) {
+        return new BackupRepository(
+                store,
+                layout,
+                identities,
+                signer,
+                new RecordIndex(store, layout, Optional.of(key), file));
+    }
+
+    public RecordIndex index() {
+        return index;
     }
 
     /// Returns a copy that decrypts backups with these identities.
     public BackupRepository withIdentities(AgeIdentities newIdentities) {
-        return new BackupRepository(store, layout, newIdentities, signer);
+        return new BackupRepository(store, layout, newIdentities, signer, index);
     }
 
     /// Returns a copy whose catalog has all backups of this key and its predecessors, and only a
     /// few others. Without a key, the catalog has the newest 1,000 backups.
     public BackupRepository trusting(VerifyingKey key) {
-        return new BackupRepository(store, layout, identities, Optional.of(key));
+        return new BackupRepository(
+                store, layout, identities, Optional.of(key), index.signedBy(key));
     }
 
     public Successions successions() {
@@ -102,7 +146,7 @@ public final class BackupRepository {
 
     /// Lists the backups. Data without a manifest is not a backup.
     public Catalog catalog() throws IOException {
-        return new CatalogReader(store, layout, signer).read();
+        return new CatalogReader(store, layout, signer, index).read();
     }
 
     /// Reads `cluster.json`. Returns empty if no cluster has claimed the repository.
@@ -206,7 +250,7 @@ public final class BackupRepository {
     ///
     /// @param trusted the key that must have signed each segment
     public ChangeLog log(VerifyingKey trusted) {
-        return ChangeLog.open(store, cluster(), trusted);
+        return ChangeLog.open(store, cluster(), trusted).indexed(index);
     }
 
     /// Downloads a snapshot in the form that `etcdutl snapshot restore` accepts: uncompressed, with
@@ -311,6 +355,12 @@ public final class BackupRepository {
             TransferListener listener,
             SnapshotInspector inspector)
             throws IOException, InterruptedException {
+        if (!hasManifest(manifest)) {
+            return Optional.of(
+                    BackupCorruption.of(
+                            layout.manifest(manifest.lineage(), manifest.id()),
+                            "the manifest is missing or has changed"));
+        }
         var reader = new SnapshotDecoder(store, layout, manifest, identities);
         if (level == VerificationLevel.STRUCTURE) {
             requireDecryptable(manifest);
@@ -407,9 +457,23 @@ public final class BackupRepository {
         return layout.part(manifest.lineage(), manifest.id(), RepositoryLayout.HOLD);
     }
 
-    /// Checks whether both the manifest and the data exist.
+    /// Checks whether the manifest is intact and the data exists.
     boolean complete(Manifest manifest) throws IOException {
-        return published(manifest) && store.find(layout.data(manifest)).isPresent();
+        return hasManifest(manifest) && store.find(layout.data(manifest)).isPresent();
+    }
+
+    /// Reads the manifest from the store, because the catalog may have taken it from the index.
+    private boolean hasManifest(Manifest manifest) throws IOException {
+        try {
+            var json =
+                    SignedJson.read(
+                            SmallObject.read(
+                                    store, layout.manifest(manifest.lineage(), manifest.id())));
+            return json.signatureStatus() instanceof SignatureStatus.Signed
+                    && json.as(Manifest.class).equals(manifest);
+        } catch (NoSuchFileException | DocumentException | UnreadableException lost) {
+            return false;
+        }
     }
 
     /// Records backups that retention is about to delete; see [PrunedBackups#record].

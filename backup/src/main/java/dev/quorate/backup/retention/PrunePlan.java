@@ -14,6 +14,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The objects that a prune removes and retains, with the reasons.
 ///
@@ -50,6 +52,67 @@ public record PrunePlan(
 
     public List<Manifest> expired() {
         return backups.removed().stream().map(verdict -> backup(verdict).manifest()).toList();
+    }
+
+    /// Returns the snapshots that are removed because the archive covers them.
+    List<Manifest> thinned() {
+        return backups.removed().stream()
+                .filter(verdict -> verdict.reason().equals(Thinning.REDUNDANT))
+                .map(verdict -> backup(verdict).manifest())
+                .toList();
+    }
+
+    /// Returns the retained snapshot that takes the place of a thinned one.
+    Manifest retainedBefore(Manifest thinned) {
+        var order = Comparator.comparingLong(Manifest::revision).thenComparing(Manifest::id);
+        return backups.kept().stream()
+                .filter(verdict -> verdict.backup().verified())
+                .map(verdict -> backup(verdict).manifest())
+                .filter(kept ->
+                        kept.lineage().equals(thinned.lineage())
+                                && order.compare(kept, thinned) < 0)
+                .max(order)
+                .orElseThrow();
+    }
+
+    /// Returns the size in bytes of the cluster's snapshots, segments and incomplete uploads.
+    public long storedBytes() {
+        return catalogEntries.values().stream()
+                        .mapToLong(at -> at.manifest().stored().bytes())
+                        .sum()
+                + log.lineages().stream().mapToLong(SegmentRetentionPlan.OfLineage::bytes).sum()
+                + orphans.stream().mapToLong(Orphan::bytes).sum();
+    }
+
+    public long removedBytes() {
+        return expired().stream().mapToLong(manifest -> manifest.stored().bytes()).sum()
+                + log.lineages().stream()
+                        .mapToLong(SegmentRetentionPlan.OfLineage::removedBytes)
+                        .sum()
+                + orphans.stream().mapToLong(Orphan::bytes).sum();
+    }
+
+    /// Limits a large unattended prune; see [RetentionPlan#postponedFrom]. The archive has a limit
+    /// of its own, because a shorter window can expire most of it but few of the thinned snapshots.
+    Optional<Instant> postponedFrom() {
+        var removed = log.removed();
+        var archive =
+                removed.stream()
+                        .map(entry -> entry.segment().notAfter())
+                        .min(Comparator.naturalOrder())
+                        .filter(_ ->
+                                removed.size()
+                                        > log.lineages().stream()
+                                                .mapToInt(SegmentRetentionPlan.OfLineage::kept)
+                                                .sum())
+                        .flatMap(oldest ->
+                                catalogEntries.keySet().stream()
+                                        .filter(RetentionCandidate::verified)
+                                        .map(at -> at.id().takenAt())
+                                        .filter(oldest.plus(RetentionPlan.AT_ONCE)::isBefore)
+                                        .min(Comparator.naturalOrder()));
+        return Stream.concat(backups.postponedFrom().stream(), archive.stream())
+                .min(Comparator.naturalOrder());
     }
 
     /// Returns the revisions within the policy's recovery window that this plan would make

@@ -5,10 +5,14 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
@@ -21,15 +25,18 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Plans and performs the removal of expired backups and segments.
 ///
@@ -46,6 +53,7 @@ public final class Pruner {
     private final RetentionPolicy policy;
     private final InstantSource clock;
     private Optional<StoredClusterState> state = Optional.empty();
+    private Optional<Path> scratch = Optional.empty();
 
     public Pruner(
             BackupRepository backups,
@@ -66,17 +74,31 @@ public final class Pruner {
         return this;
     }
 
+    /// Enables [Thinning].
+    ///
+    /// @param directory the scratch directory for verifying the objects that replace a snapshot
+    public Pruner thinningIn(Path directory) {
+        scratch = Optional.of(directory);
+        return this;
+    }
+
     /// The result of a prune.
     ///
     /// @param bytes the total size of the removed objects
-    /// @param postponed the number of expired backups left for a later run
+    /// @param postponed the number of expired backups left for a later run, or else of segments
+    /// @param corrupt the problems that kept snapshots from being thinned
     public record Result(
-            List<Manifest> backups, int segments, int orphans, long bytes, int postponed) {
+            List<Manifest> backups,
+            int segments,
+            int orphans,
+            long bytes,
+            int postponed,
+            List<String> corrupt) {
         public Result {
             backups = List.copyOf(backups);
         }
 
-        public static final Result NOTHING = new Result(List.of(), 0, 0, 0, 0);
+        public static final Result NOTHING = new Result(List.of(), 0, 0, 0, 0, List.of());
     }
 
     /// Plans a prune without changing the store.
@@ -105,6 +127,11 @@ public final class Pruner {
                         segments,
                         start.isBefore(cutoff) ? start : cutoff,
                         now);
+        if (scratch.isPresent()) {
+            backupPlan =
+                    new Thinning(own, segments.without(logPlan.removed()).runs())
+                            .apply(backupPlan, policy.thinnable(backupPlan, cutoff, now));
+        }
         var plan =
                 new PrunePlan(
                         backupPlan,
@@ -201,15 +228,17 @@ public final class Pruner {
         // Check before recording the gaps: once revisions are recorded as removed, their loss is no
         // longer reported.
         removal.requireRetained();
+        var corrupt = verifyReplacements(plan, before);
+        var expired = plan.expired().stream().filter(at -> !corrupt.containsKey(at)).toList();
         recordGaps(plan, before);
-        if (!plan.expired().isEmpty()) {
+        if (!expired.isEmpty()) {
             before.pass();
-            backups.recordPruned(plan.expired(), plan.catalogEntries().values(), key);
+            backups.recordPruned(expired, plan.catalogEntries().values(), key);
         }
-        if (state.isPresent() && !plan.expired().isEmpty()) {
-            StoreInventory.pruning(state.get(), plan.expired());
+        if (state.isPresent() && !expired.isEmpty()) {
+            StoreInventory.pruning(state.get(), expired);
         }
-        var removed = removal.remove(plan.expired());
+        var removed = removal.remove(expired);
         var segments = removal.remove(log, plan.log().removed());
         long orphanBytes = 0;
         for (var orphan : plan.orphans()) {
@@ -224,7 +253,57 @@ public final class Pruner {
                 removed.stream().mapToLong(manifest -> manifest.stored().bytes()).sum()
                         + segments.stream().mapToLong(entry -> entry.segment().objectBytes()).sum()
                         + orphanBytes,
-                waiting);
+                waiting,
+                corrupt.values().stream().distinct().sorted().toList());
+    }
+
+    /// Reads back the retained snapshot and the segments that lead to each thinned snapshot.
+    ///
+    /// @return the thinned snapshots that must stay, each with the problem that was found
+    private Map<Manifest, String> verifyReplacements(PrunePlan plan, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        var corrupt = new HashMap<Manifest, String>();
+        var thinned = plan.thinned();
+        if (thinned.isEmpty()) {
+            return corrupt;
+        }
+        var directory = ScratchDirectory.at(scratch.orElseThrow());
+        var runs = log.catalog().runs();
+        var problems = new HashMap<Object, Optional<String>>();
+        for (var snapshot : thinned) {
+            before.pass();
+            var base = plan.retainedBefore(snapshot);
+            if (!problems.containsKey(base)) {
+                problems.put(
+                        base,
+                        backups.inspect(
+                                        base,
+                                        VerificationLevel.CHECKSUM,
+                                        directory,
+                                        TransferListener.none())
+                                .map(BackupCorruption::text));
+            }
+            var segments = Thinning.segments(base, snapshot, runs);
+            for (var entry : segments.orElse(List.of())) {
+                if (!problems.containsKey(entry)) {
+                    problems.put(
+                            entry,
+                            log.inspect(entry, directory)
+                                    .map(problem -> entry.key() + " " + problem));
+                }
+            }
+            Stream.concat(Stream.of(base), segments.stream().flatMap(List::stream))
+                    .flatMap(object -> problems.getOrDefault(object, Optional.empty()).stream())
+                    .findFirst()
+                    .or(() ->
+                            segments.isPresent()
+                                    ? Optional.empty()
+                                    : Optional.of(
+                                            "segments before backup %s are missing"
+                                                    .formatted(snapshot.id())))
+                    .ifPresent(problem -> corrupt.put(snapshot, problem));
+        }
+        return corrupt;
     }
 
     /// Records the revisions to be removed, to distinguish pruning from data loss.
@@ -274,12 +353,13 @@ public final class Pruner {
         if (plan.nothingToDo()) {
             return Result.NOTHING;
         }
-        var waitingFrom = plan.backups().postponedFrom();
+        var waitingFrom = plan.postponedFrom();
         if (waitingFrom.isEmpty()) {
             return execute(plan, before);
         }
         var beginning = plan(waitingFrom.get());
         int waiting = plan.backups().removed().size() - beginning.backups().removed().size();
-        return execute(beginning, waiting, before);
+        int segments = plan.log().removed().size() - beginning.log().removed().size();
+        return execute(beginning, waiting > 0 ? waiting : segments, before);
     }
 }

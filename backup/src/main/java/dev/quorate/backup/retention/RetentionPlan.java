@@ -8,7 +8,7 @@ import java.util.Optional;
 /// The retention decision for each backup, oldest first.
 public record RetentionPlan(List<Verdict> verdicts) {
     /// Longer than the interval between scheduled prunes, so that no backlog builds up.
-    private static final Duration AT_ONCE = Duration.ofDays(2);
+    static final Duration AT_ONCE = Duration.ofDays(2);
 
     /// Clears even a backlog of years within weeks.
     private static final int AT_ONCE_PERCENT = 10;

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.time.temporal.TemporalAdjusters;
 import java.util.Collection;
 import java.util.Collections;
@@ -19,36 +20,76 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /// Decides which backups to retain. Age alone never removes a backup: the newest verified backup of
 /// each lineage and the newest `keep` verified backups are always retained.
 ///
 /// @param keep the minimum number of newest verified backups, across all lineages; at least 1
-/// @param window the recovery window; all backups within it are retained, as is the base snapshot
-///   that archived changes at its start are replayed onto
+/// @param window the recovery window; every point within it stays restorable, from the base
+///   snapshot that archived changes at its start are replayed onto
+/// @param hourly the number of newest hours whose backups are all retained; older backups within
+///   the window are thinned to one per day where the archive covers them
 /// @param daily the number of days to retain the newest verified backup of each day
 /// @param weekly the same for weeks, which start on Monday in UTC
-public record RetentionPolicy(int keep, Duration window, int daily, int weekly) {
+public record RetentionPolicy(int keep, Duration window, int hourly, int daily, int weekly) {
+
     private static final Duration DAY = Duration.ofDays(1);
 
     private static final Comparator<RetentionCandidate> BY_TIME =
             Comparator.comparing(RetentionCandidate::id).thenComparing(RetentionCandidate::lineage);
 
     /// Revisions only increase within a lineage, whereas a clock can jump.
-    private static final Comparator<RetentionCandidate> BY_REVISION =
+    static final Comparator<RetentionCandidate> BY_REVISION =
             Comparator.comparingLong((RetentionCandidate candidate) -> candidate.id().revision())
                     .thenComparing(RetentionCandidate::id);
 
     public RetentionPolicy {
-        if (keep < 1 || window.isNegative() || daily < 0 || weekly < 0) {
+        if (keep < 1 || window.isNegative() || hourly < 0 || daily < 0 || weekly < 0) {
             throw new IllegalArgumentException(
-                    "invalid retention policy: keep %d, window %s, daily %d, weekly %d"
-                            .formatted(keep, window, daily, weekly));
+                    "invalid retention policy: keep %d, window %s, hourly %d, daily %d, weekly %d"
+                            .formatted(keep, window, hourly, daily, weekly));
         }
     }
 
     public RetentionPolicy(int keep, Duration window) {
-        this(keep, window, 0, 0);
+        this(keep, window, Integer.MAX_VALUE, 0, 0);
+    }
+
+    /// Returns the verified backups that only the window retains, and that are neither recent nor
+    /// the last of their day. [Thinning] removes them unless a restorable revision depends on them.
+    Set<RetentionCandidate> thinnable(RetentionPlan plan, Instant cutoff, Instant now) {
+        var newestFirst =
+                plan.verdicts().stream()
+                        .map(Verdict::backup)
+                        .filter(RetentionCandidate::verified)
+                        .filter(candidate -> !candidate.id().takenAt().isAfter(now))
+                        .sorted(BY_TIME.reversed())
+                        .toList();
+        var recent =
+                newestFirst.stream()
+                        .map(RetentionPolicy::hour)
+                        .distinct()
+                        .limit(hourly)
+                        .collect(Collectors.toSet());
+        var days = newestOfEach(newestFirst, Integer.MAX_VALUE, RetentionPolicy::day);
+        return plan.kept().stream()
+                .filter(verdict -> verdict.reason().equals(withinWindow()))
+                .map(Verdict::backup)
+                .filter(candidate -> candidate.id().takenAt().isBefore(cutoff))
+                .filter(candidate ->
+                        candidate.verified()
+                                && !recent.contains(hour(candidate))
+                                && !days.contains(candidate))
+                .collect(Collectors.toSet());
+    }
+
+    private String withinWindow() {
+        return "within the %s window".formatted(Text.age(window));
+    }
+
+    private static Instant hour(RetentionCandidate candidate) {
+        return candidate.id().takenAt().truncatedTo(ChronoUnit.HOURS);
     }
 
     /// @param all all backups of one cluster
@@ -221,7 +262,7 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
             return Optional.of("timestamp is in the future; a clock was wrong");
         }
         if (young(candidate, all, chosen.windowStart(), now)) {
-            return Optional.of("within the %s window".formatted(Text.age(window)));
+            return Optional.of(withinWindow());
         }
         if (chosen.before().equals(Optional.of(candidate))
                 || windowBase(candidate.lineage(), all, chosen.windowStart(), now)

@@ -24,12 +24,14 @@ public record SegmentRetentionPlan(List<OfLineage> lineages) {
     /// The decision for one lineage.
     ///
     /// @param base the window's base snapshot; empty if all segments are retained
+    /// @param bytes the size of all its segments
     /// @param removed segments that end at or before the base's revision, oldest first
     /// @param reason a short explanation for the operator
     public record OfLineage(
             LineageId lineage,
             Optional<BackupId> base,
             int kept,
+            long bytes,
             List<Entry> removed,
             String reason) {
         public OfLineage {
@@ -73,11 +75,13 @@ public record SegmentRetentionPlan(List<OfLineage> lineages) {
             Optional<RetentionCandidate> base,
             Instant start,
             Instant now) {
+        long bytes = segments.stream().mapToLong(entry -> entry.segment().objectBytes()).sum();
         if (base.isEmpty()) {
             return new OfLineage(
                     lineage,
                     Optional.empty(),
                     segments.size(),
+                    bytes,
                     List.of(),
                     "no verified snapshot is older than the window");
         }
@@ -96,6 +100,7 @@ public record SegmentRetentionPlan(List<OfLineage> lineages) {
                 lineage,
                 Optional.of(id),
                 segments.size() - removed.size(),
+                bytes,
                 removed,
                 "the window starts at snapshot %s (revision %d)".formatted(id, id.revision()));
     }

@@ -70,7 +70,7 @@ class ArchiveRetentionTest {
                 backups,
                 log,
                 stored.key,
-                new RetentionPolicy(1, window, 3, 2),
+                new RetentionPolicy(1, window, 48, 3, 2),
                 InstantSource.fixed(now));
     }
 
@@ -106,7 +106,7 @@ class ArchiveRetentionTest {
                             idle.backups,
                             idle.log,
                             idle.key,
-                            new RetentionPolicy(1, Duration.ofSeconds(1000), 3, 2),
+                            new RetentionPolicy(1, Duration.ofSeconds(1000), 48, 3, 2),
                             InstantSource.fixed(NOON.plusSeconds(6000)));
 
             assertThat(retention.execute(retention.plan(), () -> {}).segments()).isEqualTo(5);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.ChainKey;
@@ -21,7 +20,6 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -118,55 +116,6 @@ class ChangeLogTest {
         assertThat(read(32)).isEmpty();
         assertThat(log.catalog().runs()).hasSize(1);
         assertThat(log.newest(Segments.LINEAGE).orElseThrow().last()).isEqualTo(32);
-    }
-
-    @Test
-    void doesNotFetchCachedFootersAgain() throws Exception {
-        var one = put(START, 10);
-        var two = put(one.end(), 10);
-        var cached = log.cachedIn(root.resolve("cache"));
-        var first = cached.catalog();
-        // With cached footers, only the listing has to be unchanged.
-        var file = inStore(one);
-        var hidden = new byte[(int) Files.size(file)];
-        Files.delete(file);
-        Files.write(file, hidden);
-
-        assertThat(cached.catalog()).isEqualTo(first);
-        put(two.end(), 3);
-        assertThat(cached.catalog().segments()).hasSize(3);
-        assertThat(log.catalog().segments()).hasSize(2);
-
-        var kept = Files.readAllBytes(root.resolve("cache"));
-        kept[kept.length / 2] ^= 1;
-        Files.write(root.resolve("cache"), Arrays.copyOf(kept, kept.length - 5));
-        assertThat(cached.catalog().segments()).hasSizeGreaterThanOrEqualTo(2);
-        Files.delete(inStore(two));
-        assertThat(cached.catalog().segments()).extracting(Entry::name).doesNotContain(two.name());
-    }
-
-    @Test
-    void fetchesFootersWhenCacheIsUnreadable() throws Exception {
-        put(START, 10);
-        var unreadable = Files.createDirectory(root.resolve("cache"));
-
-        assertThat(log.cachedIn(unreadable).catalog().segments()).hasSize(1);
-    }
-
-    @Test
-    void doesNotCacheInStateDirectoryOfNewerVersion() throws Exception {
-        put(START, 10);
-        var stateRoot = ManagerState.open(root.resolve("home")).newCluster("test");
-        var identity = root.resolve("home/instance.json");
-        var own = Files.readString(identity);
-        Files.writeString(identity, "{\"format\": 2, \"managerUid\": \"x\"}");
-
-        assertThat(log.cachedIn(stateRoot).catalog().segments()).hasSize(1);
-        assertThat(stateRoot.directory()).isEmptyDirectory();
-
-        Files.writeString(identity, own);
-        assertThat(log.cachedIn(stateRoot).catalog().segments()).hasSize(1);
-        assertThat(stateRoot.directory().resolve("records/segments")).exists();
     }
 
     @Test

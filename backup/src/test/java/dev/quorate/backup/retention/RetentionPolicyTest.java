@@ -94,7 +94,7 @@ class RetentionPolicyTest {
     /// The backup may have been unreadable only temporarily.
     @Test
     void unverifiedBackupIsRetainedAsIfVerifiedButSupersedesNone() {
-        var policy = new RetentionPolicy(1, Duration.ofDays(7), 4, 0);
+        var policy = new RetentionPolicy(1, Duration.ofDays(7), 48, 4, 0);
         var all =
                 List.of(
                         daysOld(40, VerificationState.UNVERIFIED),
@@ -115,7 +115,7 @@ class RetentionPolicyTest {
 
     @Test
     void keepsTheNewestOfEachWeek() {
-        var policy = new RetentionPolicy(1, Duration.ofDays(1), 0, 4);
+        var policy = new RetentionPolicy(1, Duration.ofDays(1), 48, 0, 4);
         var all =
                 IntStream.rangeClosed(1, 60)
                         .mapToObj(days -> daysOld(days, VerificationState.VERIFIED))

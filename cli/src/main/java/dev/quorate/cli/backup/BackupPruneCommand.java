@@ -69,6 +69,12 @@ public final class BackupPruneCommand extends RepositoryCommand {
                         .inventory(scope.cluster().orElseThrow())
                         .refresh(scope.address(), terminal());
             }
+            for (var problem : result.done().corrupt()) {
+                terminal()
+                        .warning(
+                                "some snapshots were not thinned: %s; run quorate backup verify --all -c %s"
+                                        .formatted(problem, scope.name()));
+            }
             terminal().print(result, output.format, done -> printResult(plan, done));
             return ExitCode.DONE;
         }
@@ -155,8 +161,13 @@ public final class BackupPruneCommand extends RepositoryCommand {
             var segments = Text.count(plan.details().log().removed().size(), "segment");
             terminal()
                     .data(
-                            "Would remove %d of %s and %s. Nothing was changed."
-                                    .formatted(result.removed().size(), total, segments));
+                            "Would remove %d of %s and %s: %s stored now, %s afterward. Nothing was changed."
+                                    .formatted(
+                                            result.removed().size(),
+                                            total,
+                                            segments,
+                                            Text.size(result.storedBytesBefore()),
+                                            Text.size(result.storedBytesAfter())));
         } else {
             var done = result.done();
             terminal()

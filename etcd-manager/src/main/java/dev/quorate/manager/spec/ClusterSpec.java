@@ -151,10 +151,11 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     record FlushSettings(Duration flushEvery, long flushBytes) {}
 
     /// @param keep the minimum number of newest verified backups to retain; at least 1
-    /// @param window the recovery window; every backup within it is retained
+    /// @param window the recovery window; every point within it stays restorable
+    /// @param hourly the number of newest hours whose backups are never thinned
     /// @param daily the number of days to retain the newest backup of each day; 0 for none
     /// @param weekly the number of weeks to retain the newest backup of each week; 0 for none
-    record RetentionSettings(int keep, Duration window, int daily, int weekly) {}
+    record RetentionSettings(int keep, Duration window, int hourly, int daily, int weekly) {}
 
     /// @param sharePercent the percentage of stored data to verify per run, round-robin; 1 to 100
     record VerificationSettings(CronSchedule schedule, int sharePercent) {}

@@ -53,6 +53,7 @@ record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
                 new RetentionPolicy(
                         1 + random.nextInt(2),
                         Duration.ofHours(1 + random.nextInt(30)),
+                        48,
                         random.nextInt(3),
                         random.nextInt(2));
         // Damage excuses missing data, so half of the runs have none.

@@ -129,15 +129,17 @@ public final class SecondaryCopier {
         }
         try (var store = ClusterStore.open(automation.directory(), cluster, Optional.of(address))) {
             if (prune) {
-                var _ =
+                var done =
                         new Pruner(
                                         store.repository(),
                                         store.log(cluster),
                                         cluster.pki().signer(),
                                         ClusterStore.retention(cluster),
                                         automation.clock())
+                                .thinningIn(state.scratch())
                                 .run(this::gate);
-                save(status.pruned(now, ""));
+                store.repository().index().publish(cluster.pki().signer());
+                save(status.pruned(now, String.join("; ", done.corrupt())));
             } else {
                 cleanupDue = Deadline.after(MergedSegmentCleaner.EVERY);
                 rejected.clear();

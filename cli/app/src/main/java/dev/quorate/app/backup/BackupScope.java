@@ -139,7 +139,7 @@ public record BackupScope(
         return new BackupScope(
                 address,
                 store,
-                repository,
+                signer.map(key -> repository.indexed(key, Optional.empty())).orElse(repository),
                 Optional.empty(),
                 signer,
                 false,
@@ -292,10 +292,7 @@ public record BackupScope(
 
     /// Opens the archive.
     public ChangeLog log() {
-        var log = ChangeLog.open(store, name(), requireSigner()).withIdentities(identities);
-        return cluster.isPresent() && address.time().isEmpty()
-                ? log.cachedIn(cluster.get().state())
-                : log;
+        return repository.log(requireSigner()).withIdentities(identities);
     }
 
     /// Opens the key history of the archive and the snapshots.

@@ -47,8 +47,7 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
                                         ? StoreSettings.DEFAULT
                                         : StoreSettings.DEFAULT.fromSpecOf(cluster.name()));
         var store = new FencedStore(opened, cluster.name(), key);
-        return new ClusterStore(
-                address, store, BackupRepository.open(store, cluster.name()).trusting(key));
+        return new ClusterStore(address, store, BackupRepository.of(store, address, cluster));
     }
 
     /// Returns the address of the cluster's configured store.
@@ -62,14 +61,19 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
 
     /// Opens the archive.
     public ChangeLog log(Cluster cluster) throws IOException {
-        return ChangeLog.of(store, cluster);
+        return repository.log(cluster.pki().signer().verifyingKey());
     }
 
     /// Returns the retention policy in the cluster's spec.
     public static RetentionPolicy retention(Cluster cluster) throws IOException {
         var settings = cluster.spec().backup().retention();
+
         return new RetentionPolicy(
-                settings.keep(), settings.window(), settings.daily(), settings.weekly());
+                settings.keep(),
+                settings.window(),
+                settings.hourly(),
+                settings.daily(),
+                settings.weekly());
     }
 
     @Override

@@ -6,7 +6,6 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.retention.PrunePlan;
 import dev.quorate.backup.retention.Pruner;
-import dev.quorate.backup.retention.RetentionPlan;
 import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.retention.SegmentRetentionPlan;
 import dev.quorate.manager.state.LockManager.Role;
@@ -16,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Removes the backups and archive segments that the retention policy no longer requires.
@@ -30,20 +30,31 @@ public record PruneService(InstantSource clock, BackupScope scope) {
         }
 
         private Result result(boolean dryRun, Pruner.Result done) {
+            var kept = new ArrayList<Item>();
+            var removed = new ArrayList<Item>();
+            for (var verdict : details.backups().verdicts()) {
+                var manifest = details.backup(verdict).manifest();
+                boolean spared = !verdict.kept() && !dryRun && !done.backups().contains(manifest);
+                (verdict.kept() || spared ? kept : removed)
+                        .add(
+                                new Item(
+                                        manifest.id().toString(),
+                                        spared
+                                                ? "failed the checks before its removal"
+                                                : verdict.reason(),
+                                        manifest.stored().bytes()));
+            }
             return new Result(
                     dryRun,
-                    details.backups().kept().stream().map(this::item).toList(),
-                    details.backups().removed().stream().map(this::item).toList(),
+                    kept,
+                    removed,
                     details.orphans().stream().map(orphan -> orphan.data().text()).toList(),
                     details.log().lineages().stream().map(Segments::of).toList(),
                     lost,
+                    details.storedBytes(),
+                    details.storedBytes() - (dryRun ? details.removedBytes() : done.bytes()),
                     done.bytes(),
                     done);
-        }
-
-        private Item item(RetentionPlan.Verdict verdict) {
-            var manifest = details.backup(verdict).manifest();
-            return new Item(manifest.id().toString(), verdict.reason(), manifest.stored().bytes());
         }
     }
 
@@ -55,6 +66,8 @@ public record PruneService(InstantSource clock, BackupScope scope) {
             List<String> orphans,
             List<Segments> archive,
             List<Revisions> lostRevisions,
+            long storedBytesBefore,
+            long storedBytesAfter,
             long freedBytes,
             @JsonIgnore Pruner.Result done) {}
 
@@ -86,6 +99,7 @@ public record PruneService(InstantSource clock, BackupScope scope) {
                 new RetentionPolicy(
                         keep == null ? configured.keep() : keep,
                         window == null ? configured.window() : window,
+                        configured.hourly(),
                         configured.daily(),
                         configured.weekly());
         try (var _ = progress.task(BackupService.READING)) {
@@ -117,7 +131,8 @@ public record PruneService(InstantSource clock, BackupScope scope) {
     }
 
     private Pruner pruner(RetentionPolicy policy) throws IOException {
-        var signer = scope.cluster().orElseThrow().pki().signer();
-        return new Pruner(scope.repository(), scope.log(), signer, policy, clock);
+        var cluster = scope.cluster().orElseThrow();
+        return new Pruner(scope.repository(), scope.log(), cluster.pki().signer(), policy, clock)
+                .thinningIn(cluster.state().scratch());
     }
 }

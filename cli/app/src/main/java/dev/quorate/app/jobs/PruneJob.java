@@ -25,7 +25,8 @@ record PruneJob(ManagerState managerState, InstantSource clock) implements Job {
                                     cluster.pki().signer(),
                                     ClusterStore.retention(cluster),
                                     clock)
-                            .recordingIn(cluster.state());
+                            .recordingIn(cluster.state())
+                            .thinningIn(cluster.state().scratch());
             task.begin().begin();
             var done = pruner.run(task::checkLockAndYield);
             if (done.equals(Pruner.Result.NOTHING)) {
@@ -37,10 +38,16 @@ record PruneJob(ManagerState managerState, InstantSource clock) implements Job {
                                     Text.count(done.backups().size(), "backup"),
                                     Text.count(done.segments(), "segment"),
                                     Text.size(done.bytes()));
+            if (!done.corrupt().isEmpty()) {
+                return Outcome.warning(
+                        "%s; some snapshots were not thinned: %s"
+                                .formatted(removed, done.corrupt().getFirst()),
+                        "quorate backup verify --all -c " + cluster.name());
+            }
             return done.postponed() == 0
                     ? Outcome.succeeded(removed)
                     : Outcome.warning(
-                            "%s; more than half of the backups had expired, so later runs will remove the remaining %d"
+                            "%s; more than half of the backups or segments had expired, so later runs will remove the remaining %d"
                                     .formatted(removed, done.postponed()),
                             "quorate backup prune -c %s --dry-run".formatted(cluster.name()));
         }

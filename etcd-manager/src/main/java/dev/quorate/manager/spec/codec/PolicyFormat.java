@@ -153,7 +153,7 @@ final class PolicyFormat {
     }
 
     private static Decoder<RetentionSettings> retention(Keys<RetentionSettings> keys) {
-        List.of("hourly", "monthly", "yearly")
+        List.of("monthly", "yearly")
                 .forEach(tier -> keys.mapping.reserved.put(tier, "retention tier"));
         var keep =
                 keys.key("keep", integer(1, 10_000), RetentionSettings::keep)
@@ -161,7 +161,13 @@ final class PolicyFormat {
         var window =
                 keys.key("window", duration("1h", "100y"), RetentionSettings::window)
                         .byDefault(
-                                "14d", "The recovery window, in which all backups are retained.");
+                                "14d",
+                                "The recovery window, in which every point stays restorable.");
+        var hourly =
+                keys.key("hourly", integer(0, 100_000), RetentionSettings::hourly)
+                        .byDefault(
+                                "48",
+                                "The number of hours to retain every backup. Older backups in the window are thinned to one per day where the archive covers them.");
         var daily =
                 keys.key("daily", integer(0, 3_660), RetentionSettings::daily)
                         .byDefault("30", "The number of days to retain one backup per day.");
@@ -169,7 +175,12 @@ final class PolicyFormat {
                 keys.key("weekly", integer(0, 520), RetentionSettings::weekly)
                         .byDefault("12", "The number of weeks to retain one backup per week.");
         return in ->
-                new RetentionSettings(keep.get(in), window.get(in), daily.get(in), weekly.get(in));
+                new RetentionSettings(
+                        keep.get(in),
+                        window.get(in),
+                        hourly.get(in),
+                        daily.get(in),
+                        weekly.get(in));
     }
 
     private static Decoder<VerificationSettings> verification(Keys<VerificationSettings> keys) {

@@ -205,6 +205,7 @@ class SpecWriterTest {
                                     new RetentionSettings(
                                             1 + random.nextInt(10_000),
                                             Duration.ofHours(1 + random.nextInt(800_000)),
+                                            random.nextInt(100_001),
                                             random.nextInt(3_661),
                                             random.nextInt(521)),
                                     maybe(

@@ -1,0 +1,232 @@
+package dev.quorate.backup.catalog;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.common.primitives.Bytes;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.StoredInput;
+import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.StoredObject;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Keeps copies of a repository's immutable records (manifests, verification records and segment
+/// footers), so that a catalog costs only its listings. The copies are in a local file, and in the
+/// signed object `index` for machines that lack this file.
+///
+/// The index is never trusted more than the store. A copy is used only while the listing shows its
+/// object with the same size and modification time, and readers check its signature as if it came
+/// from the store. A missing or damaged index only costs requests.
+public final class RecordIndex {
+    /// Reading this many records one by one is cheaper than transferring the index.
+    private static final int MISSING_MAX = 16;
+
+    /// Ten times the index of a busy cluster with the default retention.
+    private static final int BYTES_MAX = 16 << 20;
+
+    private static final int SIGNATURE_BYTES = 64;
+    private static final byte[] MAGIC = "QUORIDX1".getBytes(US_ASCII);
+
+    private final BackupStore store;
+    private final RepositoryLayout layout;
+    private final Optional<VerifyingKey> signer;
+    private final Optional<Path> file;
+
+    /// Takes the place of the file, if there is none.
+    private volatile byte[] unsaved = new byte[0];
+
+    /// @param signer the key that must have signed the stored index; empty to read every record
+    ///   from the store
+    /// @param file the local copy, which is created on demand
+    public RecordIndex(
+            BackupStore store,
+            RepositoryLayout layout,
+            Optional<VerifyingKey> signer,
+            Optional<Path> file) {
+        this.store = store;
+        this.layout = layout;
+        this.signer = signer;
+        this.file = file;
+    }
+
+    /// Returns an index that has no records and keeps none.
+    public static RecordIndex none(BackupStore store, RepositoryLayout layout) {
+        return new RecordIndex(store, layout, Optional.empty(), Optional.empty());
+    }
+
+    /// Returns an index that accepts this signer instead, unless this one is [#none].
+    public RecordIndex signedBy(VerifyingKey key) {
+        return new RecordIndex(store, layout, signer.map(_ -> key), file);
+    }
+
+    /// @param modified milliseconds since the epoch
+    private record Version(String key, long bytes, long modified) {
+        static Version of(StoredObject listed) {
+            return new Version(
+                    listed.key().text(), listed.bytes(), listed.modified().toEpochMilli());
+        }
+    }
+
+    /// Starts to read all records in these folders.
+    public Pass read(String... folders) {
+        return new Pass(List.of(folders));
+    }
+
+    /// One pass over the listings of some folders. It is thread-safe.
+    public final class Pass {
+        private final List<String> folders;
+        private final Map<Version, byte[]> saved = load();
+        private final Map<Version, byte[]> known = new HashMap<>(saved);
+        private final Map<ObjectKey, Map.Entry<Version, byte[]>> kept = new HashMap<>();
+        private int missesUntilDownload = saved.isEmpty() ? 1 : MISSING_MAX;
+
+        private Pass(List<String> folders) {
+            this.folders = folders;
+        }
+
+        /// Returns the copy of a listed object's record. The caller checks its signature.
+        public synchronized Optional<byte[]> find(StoredObject listed) throws IOException {
+            var version = Version.of(listed);
+            if (!known.containsKey(version) && --missesUntilDownload == 0) {
+                download().forEach(known::putIfAbsent);
+            }
+            return Optional.ofNullable(known.get(version));
+        }
+
+        /// Keeps a record that the trusted key has signed.
+        public synchronized void keep(StoredObject listed, byte[] record) {
+            if (signer.isPresent()) {
+                kept.put(listed.key(), Map.entry(Version.of(listed), record));
+            }
+        }
+
+        public synchronized void forget(ObjectKey key) {
+            kept.remove(key);
+        }
+
+        /// Replaces the copies from the folders with those that were kept.
+        public synchronized void save() throws IOException {
+            known.keySet().removeIf(at -> folders.stream().anyMatch(at.key()::startsWith));
+            kept.values().forEach(record -> known.put(record.getKey(), record.getValue()));
+            // Arrays are compared by identity, so a record that was fetched again is a change.
+            if (known.equals(saved)) {
+                return;
+            }
+            if (file.isEmpty()) {
+                unsaved = encode(known);
+                return;
+            }
+            try {
+                DurableFiles.directory(file.get().resolveSibling(""));
+                DurableFiles.replaceWithoutSync(file.get(), encode(known));
+            } catch (IOException readOnlyOrFull) {
+                // The records are fetched again next time.
+            }
+        }
+    }
+
+    /// Uploads the local copies if many of them are newer than the stored index. A failure is
+    /// ignored, because the index is optional.
+    public void publish(SigningKey key) throws InterruptedException {
+        var records = load();
+        try {
+            if (records.size() < MISSING_MAX) {
+                return;
+            }
+            long written =
+                    store.find(layout.index())
+                            .map(StoredObject::modified)
+                            .orElse(Instant.EPOCH)
+                            .toEpochMilli();
+            if (records.keySet().stream().filter(at -> at.modified() > written).count()
+                    >= MISSING_MAX) {
+                var content = encode(records);
+                var signed = Bytes.concat(key.sign(message(content)), content);
+                store.put(layout.index(), ObjectSource.of(signed), PutCondition.ALWAYS);
+            }
+        } catch (IOException | OperatorException refused) {
+            // The next backup tries again.
+        }
+    }
+
+    private Map<Version, byte[]> download() throws IOException {
+        if (signer.isEmpty()) {
+            return Map.of();
+        }
+        try (var in = StoredInput.open(store, layout.index(), 0)) {
+            var signature = in.readNBytes(SIGNATURE_BYTES);
+            var content = in.readNBytes(BYTES_MAX);
+            var message = message(content);
+            return signer.get().accepted().stream().anyMatch(key -> key.verify(message, signature))
+                    ? decode(content)
+                    : Map.of();
+        } catch (NoSuchFileException | UnreadableException none) {
+            return Map.of();
+        }
+    }
+
+    /// No document or footer starts with the magic, so the signature is valid only for an index.
+    private static byte[] message(byte[] content) {
+        return Bytes.concat(MAGIC, Sha256.newDigest().digest(content));
+    }
+
+    private Map<Version, byte[]> load() {
+        try {
+            return decode(file.isPresent() ? Files.readAllBytes(file.get()) : unsaved);
+        } catch (IOException missing) {
+            return Map.of();
+        }
+    }
+
+    private static byte[] encode(Map<Version, byte[]> records) throws IOException {
+        var bytes = new ByteArrayOutputStream();
+        var out = new DataOutputStream(bytes);
+        out.write(MAGIC);
+        for (var record : records.entrySet()) {
+            out.writeUTF(record.getKey().key());
+            out.writeLong(record.getKey().bytes());
+            out.writeLong(record.getKey().modified());
+            out.writeInt(record.getValue().length);
+            out.write(record.getValue());
+        }
+        return bytes.toByteArray();
+    }
+
+    private static Map<Version, byte[]> decode(byte[] content) {
+        var records = new HashMap<Version, byte[]>();
+        var in = new DataInputStream(new ByteArrayInputStream(content));
+        try {
+            if (Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
+                while (in.available() > 0) {
+                    var version = new Version(in.readUTF(), in.readLong(), in.readLong());
+                    records.put(version, in.readNBytes(Math.max(0, in.readInt())));
+                }
+            }
+        } catch (IOException damaged) {
+            // The remaining records are fetched from the store.
+        }
+        return records;
+    }
+}

@@ -1,0 +1,98 @@
+package dev.quorate.backup.retention;
+
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.backup.retention.RetentionPlan.Verdict;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/// Removes the snapshots inside the recovery window that the archive makes redundant. A snapshot
+/// stays unless the previous retained snapshot and the archive restore everything that it restores.
+///
+/// @param backups the catalog entries of the candidates
+/// @param runs the contiguous parts of the archive
+record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs) {
+    static final String REDUNDANT = "restorable from an earlier snapshot and the archive";
+
+    /// @param optional the retained backups that no rule but the window needs
+    RetentionPlan apply(RetentionPlan plan, Set<RetentionCandidate> optional) {
+        var changed = new HashMap<RetentionCandidate, Verdict>();
+        var retained =
+                plan.kept().stream()
+                        .map(Verdict::backup)
+                        .filter(RetentionCandidate::verified)
+                        .sorted(
+                                Comparator.comparing(RetentionCandidate::lineage)
+                                        .thenComparing(RetentionPolicy.BY_REVISION))
+                        .toList();
+        var base = Optional.<Manifest>empty();
+        for (var candidate : retained) {
+            var snapshot = Objects.requireNonNull(backups.get(candidate)).manifest();
+            if (optional.contains(candidate)) {
+                var from = base.filter(earlier -> earlier.lineage().equals(snapshot.lineage()));
+                var needed =
+                        from.isEmpty()
+                                ? Optional.of("first snapshot of its lineage")
+                                : whyNeeded(from.get(), snapshot);
+                changed.put(
+                        candidate,
+                        new Verdict(candidate, needed.isPresent(), needed.orElse(REDUNDANT)));
+                if (needed.isEmpty()) {
+                    continue;
+                }
+            }
+            base = Optional.of(snapshot);
+        }
+        return new RetentionPlan(
+                plan.verdicts().stream()
+                        .map(verdict -> changed.getOrDefault(verdict.backup(), verdict))
+                        .toList());
+    }
+
+    private Optional<String> whyNeeded(Manifest base, Manifest snapshot) {
+        // Changes that are archived late carry the time of their arrival, so only the snapshot
+        // tells which revision the cluster had at its time.
+        if (snapshot.source().archivedRevision().isEmpty()) {
+            return Optional.of("taken while the archiver was not running");
+        }
+        var segments = segments(base, snapshot, runs);
+        if (segments.isEmpty()) {
+            return Optional.of("the archive does not lead to it");
+        }
+        if (!base.auth().equals(snapshot.auth())) {
+            return Optional.of("first snapshot after a change of users or roles");
+        }
+        if (!base.etcdVersion().equals(snapshot.etcdVersion())) {
+            return Optional.of("first snapshot of another etcd version");
+        }
+        var recipients = snapshot.encryption().map(Manifest.Encryption::recipients);
+        if (!base.encryption().map(Manifest.Encryption::recipients).equals(recipients)
+                || segments.get().stream()
+                        .map(at -> at.segment().encryption().map(with -> with.recipients()))
+                        .anyMatch(other -> !other.equals(recipients))) {
+            return Optional.of("first snapshot after a change of encryption keys");
+        }
+        return Optional.empty();
+    }
+
+    /// Returns the segments from one snapshot to a later one, or empty if some are missing.
+    static Optional<List<Entry>> segments(Manifest from, Manifest to, List<Run> runs) {
+        return runs.stream()
+                .filter(run -> run.lineage().equals(from.lineage()))
+                .filter(run -> run.continues(from.revision()) && run.continues(to.revision()))
+                .findFirst()
+                .map(run ->
+                        run.segments().stream()
+                                .filter(at ->
+                                        at.last() > from.revision() && at.first() <= to.revision())
+                                .toList());
+    }
+}

@@ -1,0 +1,170 @@
+package dev.quorate.backup.catalog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.GoldenBackup;
+import dev.quorate.backup.repository.HourlyHistory;
+import dev.quorate.backup.store.ForwardingStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.certs.SigningKey;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+class RecordIndexTest {
+    private static final int HOURS = 10;
+    private static final int RECORDS = 3 * HOURS;
+
+    private final List<String> opened = new CopyOnWriteArrayList<>();
+    @TempDir private Path root;
+    private StoredCluster stored;
+    private HourlyHistory history;
+
+    @BeforeEach
+    void createRepository() throws Exception {
+        stored = new StoredCluster(root);
+        history =
+                new HourlyHistory(
+                        stored.store,
+                        GoldenBackup.CLUSTER,
+                        stored.key,
+                        Files.createDirectory(root.resolve("work")),
+                        GoldenBackup.NOON);
+        history.pass(HOURS);
+        read(owner());
+    }
+
+    @AfterEach
+    void close() {
+        stored.close();
+    }
+
+    private BackupRepository owner() {
+        return open(Optional.of(root.resolve("index")));
+    }
+
+    private BackupRepository newMachine() {
+        return open(Optional.empty());
+    }
+
+    private BackupRepository open(Optional<Path> file) {
+        var counting =
+                new ForwardingStore(stored.store) {
+                    @Override
+                    public InputStream open(ObjectKey key, long offset) throws IOException {
+                        opened.add(key.text());
+                        return super.open(key, offset);
+                    }
+                };
+        var key = stored.key.verifyingKey();
+        return BackupRepository.open(counting, GoldenBackup.CLUSTER)
+                .trusting(key)
+                .indexed(key, file);
+    }
+
+    /// Asserts that the catalogs equal those of the store, and returns the objects that were read.
+    private List<String> read(BackupRepository repository) throws IOException {
+        opened.clear();
+        Catalog catalog = repository.catalog();
+        LogCatalog log = repository.log(stored.key.verifyingKey()).catalog();
+        assertThat(catalog).isEqualTo(stored.catalog());
+        assertThat(log).isEqualTo(stored.log.catalog());
+        return List.copyOf(opened);
+    }
+
+    @Test
+    void readsOnlyNewRecords() throws Exception {
+        assertThat(read(owner())).isEmpty();
+        history.pass(1);
+        assertThat(read(owner())).hasSize(3);
+        assertThat(read(owner())).isEmpty();
+    }
+
+    @Test
+    void newMachineReadsStoredIndexAndLaterRecords() throws Exception {
+        owner().index().publish(stored.key);
+        history.pass(1);
+
+        assertThat(read(newMachine())).hasSize(4).contains("prod/index");
+    }
+
+    @Test
+    void noticesDeletedAndReplacedObjects() throws Exception {
+        owner().index().publish(stored.key);
+        Files.delete(stored.file(history.snapshots.get(0), "manifest.json"));
+        Files.delete(stored.file(history.snapshots.get(1), "data.zst"));
+        Files.delete(stored.file(history.segments.get(2)));
+        overwrite(stored.file(history.snapshots.get(3), "manifest.json"), 1000);
+        overwrite(stored.file(history.segments.get(4)), 1000);
+
+        read(newMachine());
+        read(owner());
+
+        assertThat(owner().catalog().backups()).hasSize(HOURS - 2);
+    }
+
+    @Test
+    void verificationReadsTheManifestThatTheListingShowsUnchanged() throws Exception {
+        var manifest = history.snapshots.getFirst();
+        overwrite(stored.file(manifest, "manifest.json"), 0);
+
+        var damage =
+                owner().inspect(
+                                manifest,
+                                VerificationLevel.CHECKSUM,
+                                ScratchDirectory.at(root.resolve("scratch")),
+                                TransferListener.none());
+
+        assertThat(damage.orElseThrow().text()).contains("manifest.json");
+    }
+
+    @Test
+    void ignoresIndexOfAnotherKey() throws Exception {
+        owner().index().publish(SigningKey.create());
+
+        assertThat(root.resolve("store/prod/index")).exists();
+        assertThat(read(newMachine())).hasSizeGreaterThan(RECORDS);
+    }
+
+    @Test
+    void damagedOrUnwritableFileOnlyCostsRequests() throws Exception {
+        var file = root.resolve("index");
+        var intact = Files.readAllBytes(file);
+        for (int at = 0; at < intact.length; at += intact.length / 12) {
+            var damaged = Arrays.copyOf(intact, intact.length - 5);
+            damaged[at % damaged.length] ^= 1;
+            Files.write(file, damaged);
+
+            assertThat(read(owner())).isNotEmpty();
+            assertThat(read(owner())).isEmpty();
+        }
+        Files.delete(file);
+        Files.createDirectories(file.resolve("occupied"));
+        assertThat(read(owner())).hasSizeGreaterThan(RECORDS);
+    }
+
+    /// Replaces a file with as many zeros.
+    private static void overwrite(Path file, long millisLater) throws IOException {
+        long modified = Files.getLastModifiedTime(file).toMillis();
+        StoredCluster.replace(file, new byte[(int) Files.size(file)]);
+        Files.setLastModifiedTime(file, FileTime.fromMillis(modified + millisLater));
+    }
+}
