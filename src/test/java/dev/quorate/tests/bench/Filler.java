@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 ///
 /// VALUES is `pods` for Kubernetes pod objects, or `words` for the data set of the published
 /// comparison: two thirds Kubernetes terms and one third random digits, followed by 256-byte pods.
+/// `short` is the same with shorter values, about 500 per MiB.
 final class Filler {
     private static final int WORDS_BYTES = 4096;
 
@@ -20,6 +21,8 @@ final class Filler {
     private static final int WORDS_FILE_BYTES = 6300;
 
     private static final int POD_FILE_BYTES = 3200;
+    private static final int SHORT_BYTES = 1700;
+    private static final int SHORT_FILE_BYTES = 2090;
 
     private static final List<String> WORDS =
             List.of(
@@ -71,8 +74,10 @@ final class Filler {
 
     public static void main(String[] arguments) throws Exception {
         var pods = arguments[1].equals("pods");
-        var count =
-                (Long.parseLong(arguments[0]) << 20) / (pods ? POD_FILE_BYTES : WORDS_FILE_BYTES);
+        var shortened = arguments[1].equals("short");
+        var length = shortened ? SHORT_BYTES : WORDS_BYTES;
+        var fileBytes = pods ? POD_FILE_BYTES : shortened ? SHORT_FILE_BYTES : WORDS_FILE_BYTES;
+        var count = (Long.parseLong(arguments[0]) << 20) / fileBytes;
         try (var writes = PodWrites.fromEnvironment()) {
             for (long first = 0; first < count; first += PodWrites.OPERATIONS) {
                 var puts = new ArrayList<Op>();
@@ -83,7 +88,7 @@ final class Filler {
                     puts.add(
                             Op.put(
                                     PodWrites.bytes(key),
-                                    PodWrites.bytes(pods ? pod(number) : words(number)),
+                                    PodWrites.bytes(pods ? pod(number) : words(number, length)),
                                     PutOption.DEFAULT));
                 }
                 writes.commit(puts);
@@ -94,17 +99,17 @@ final class Filler {
         }
     }
 
-    private static String words(long number) {
+    private static String words(long number, int length) {
         var random = new SplittableRandom(number);
         var text = new StringBuilder();
-        while (text.length() < WORDS_BYTES) {
+        while (text.length() < length) {
             text.append(WORDS.get(random.nextInt(WORDS.size())))
                     .append(WORDS.get(random.nextInt(WORDS.size())))
                     .append('"')
                     .append(HexFormat.of().toHexDigits(random.nextLong()))
                     .append("\",");
         }
-        return text.substring(0, WORDS_BYTES);
+        return text.substring(0, length);
     }
 
     private static String pod(long number) {
