@@ -41,8 +41,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
@@ -188,6 +190,31 @@ class S3FaultsIT {
             assertThat(read(store, KEY)).isEqualTo(bytes);
             assertThat(proxy.requests()).filteredOn(request -> request.has("Range")).hasSize(2);
         }
+    }
+
+    @Test
+    void downloadsALargeObjectInRangesAndResumesAfterAFailedRange() throws Exception {
+        var content = new byte[(26 << 20) + 1];
+        new Random(1).nextBytes(content);
+        try (var store = open()) {
+            store.put(KEY, out -> out.write(content), PutCondition.ALWAYS);
+            proxy.clearRequests();
+
+            assertThat(Arrays.mismatch(read(store, KEY), content)).isEqualTo(-1);
+            assertThat(proxy.requests()).filteredOn(S3FaultsIT::isBoundedRange).hasSize(3);
+
+            proxy.clearRequests();
+            injectFault(
+                    1, S3FaultsIT::isBoundedRange, request -> new Action.Truncate(request, 70_000));
+
+            assertThat(Arrays.mismatch(read(store, KEY), content)).isEqualTo(-1);
+            assertThat(proxy.requests())
+                    .anyMatch(request -> request.has("Range") && !isBoundedRange(request));
+        }
+    }
+
+    private static boolean isBoundedRange(Request request) {
+        return request.headers().stream().anyMatch(line -> line.matches("(?i)range: .*-\\d+"));
     }
 
     @Test

@@ -151,12 +151,13 @@ final class S3Bucket implements AutoCloseable {
     }
 
     /// @throws NoSuchFileException if the object does not exist
-    ResponseInputStream<GetObjectResponse> get(String name, @Nullable String version, long offset)
-            throws IOException {
+    /// @param end the offset after the last byte; 0 for the end of the object
+    ResponseInputStream<GetObjectResponse> get(
+            String name, @Nullable String version, long offset, long end) throws IOException {
         var request =
                 GetObjectRequest.builder().bucket(bucket).key(prefix + name).versionId(version);
         if (offset > 0) {
-            request.range("bytes=%d-".formatted(offset));
+            request.range("bytes=%d-%s".formatted(offset, end > 0 ? end - 1 : ""));
         }
         var found =
                 call(

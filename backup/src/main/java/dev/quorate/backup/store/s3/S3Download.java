@@ -17,6 +17,9 @@ import java.util.Objects;
 
 /// Streams an object. If the connection breaks or ends early, the download resumes at the same
 /// offset, provided that the object has not changed.
+///
+/// After one part, a large download continues with [S3Parts]. If a part fails, the download resumes
+/// on one connection, so that an error is reported at the offset where it occurs.
 final class S3Download extends InputStream {
     /// Receiving this much between two failures resets the failure count.
     private static final long PROGRESS_BYTES = 1 << 20;
@@ -31,6 +34,7 @@ final class S3Download extends InputStream {
     private final String etag;
     private final long end;
     private ResponseInputStream<GetObjectResponse> current;
+    private @Nullable S3Parts parts;
     private long position;
     private long positionOfFailure;
     private int failures;
@@ -57,7 +61,7 @@ final class S3Download extends InputStream {
     static S3Download open(
             S3Bucket bucket, String name, @Nullable String version, long offset, int attempts)
             throws IOException {
-        var first = bucket.get(name, version, offset);
+        var first = bucket.get(name, version, offset, 0);
         checkRange(first, offset, name);
         return new S3Download(bucket, name, version, attempts, offset, first);
     }
@@ -89,7 +93,18 @@ final class S3Download extends InputStream {
         }
         while (position < end) {
             try (var _ = bucket.waiting()) {
-                var read = current.read(buffer, offset, length);
+                if (parts == null
+                        && Math.min(position - positionOfFailure, end - position)
+                                >= S3Parts.PART_BYTES) {
+                    parts = S3Parts.tryOpen(this::readRange, position, end);
+                    if (parts != null) {
+                        current.abort();
+                    }
+                }
+                var read =
+                        parts == null
+                                ? current.read(buffer, offset, length)
+                                : parts.read(buffer, offset, length);
                 if (read > 0) {
                     position += read;
                     return read;
@@ -105,7 +120,17 @@ final class S3Download extends InputStream {
         return -1;
     }
 
+    private void readRange(long offset, byte[] buffer, int length) throws IOException {
+        try (var range = request(offset, offset + length)) {
+            if (range.readNBytes(buffer, 0, length) < length || range.read() >= 0) {
+                range.abort();
+                throw new IOException("wrong length of %s from byte %d".formatted(name, offset));
+            }
+        }
+    }
+
     private void resume(IOException failure) throws IOException {
+        closeParts();
         failures = position - positionOfFailure >= PROGRESS_BYTES ? 1 : failures + 1;
         positionOfFailure = position;
         current.abort();
@@ -116,17 +141,31 @@ final class S3Download extends InputStream {
         if (Thread.currentThread().isInterrupted()) {
             throw failure;
         }
-        current = bucket.get(name, version, position);
-        checkRange(current, position, name);
-        if (!etag.equals(String.valueOf(current.response().eTag()))) {
-            current.abort();
+        current = request(position, 0);
+    }
+
+    private ResponseInputStream<GetObjectResponse> request(long offset, long until)
+            throws IOException {
+        var response = bucket.get(name, version, offset, until);
+        checkRange(response, offset, name);
+        if (!etag.equals(String.valueOf(response.response().eTag()))) {
+            response.abort();
             throw new IOException("%s was replaced during the download".formatted(name));
+        }
+        return response;
+    }
+
+    private void closeParts() {
+        if (parts != null) {
+            parts.close();
+            parts = null;
         }
     }
 
     @Override
     public void close() throws IOException {
-        if (position < end) {
+        if (parts != null || position < end) {
+            closeParts();
             // Closing the stream would download the rest.
             current.abort();
             return;
