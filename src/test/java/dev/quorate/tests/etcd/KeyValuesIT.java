@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.PrefixClient;
+import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
@@ -21,6 +23,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 
 class KeyValuesIT {
     static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
@@ -72,9 +76,44 @@ class KeyValuesIT {
             var seen = new ArrayList<String>();
 
             keys.forEach(
-                    revision, held -> seen.add(new String(held.key(), StandardCharsets.UTF_8)));
+                    new byte[0],
+                    new byte[0],
+                    revision,
+                    held -> seen.add(new String(held.key(), StandardCharsets.UTF_8)));
 
             assertThat(seen).hasSize(370).isSorted().startsWith("k/000").endsWith("large/69");
+
+            seen.clear();
+            keys.forEach(
+                    bytes("k/001"),
+                    bytes("k/003"),
+                    revision,
+                    held -> seen.add(new String(held.key(), StandardCharsets.UTF_8)));
+
+            assertThat(seen).containsExactly("k/001", "k/002");
+        }
+    }
+
+    @Test
+    void readsThePagesOfAPrefix(@TempDir Path directory) throws Exception {
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), directory, 1);
+                var client =
+                        new PrefixClient(
+                                KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE),
+                                "p/")) {
+            var names = IntStream.range(0, 700).mapToObj("%03d"::formatted).toList();
+            for (var some : names.stream().gather(Gatherers.windowFixed(100)).toList()) {
+                client.commit(
+                        List.of(),
+                        some.stream()
+                                .<Change>map(name -> new Change.Put(name, bytes(name), 0))
+                                .toList());
+            }
+
+            var found = client.range("001", "699", true).entries();
+
+            assertThat(found.keySet()).containsExactlyElementsOf(names.subList(1, 699));
+            found.forEach((name, entry) -> assertThat(entry.value()).isEqualTo(bytes(name)));
         }
     }
 

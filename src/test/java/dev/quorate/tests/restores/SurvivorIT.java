@@ -325,6 +325,8 @@ class SurvivorIT {
         var present = new HashMap<String, Long>();
         try (var client = client(cluster, 0)) {
             client.forEach(
+                    new byte[0],
+                    new byte[0],
                     0,
                     entry ->
                             present.put(

@@ -14,6 +14,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /// Reads every key from a restored cluster and compares its value, revisions, version and lease
@@ -21,9 +22,22 @@ import java.util.function.Consumer;
 ///
 /// The two sides are ordered differently, so it compares sums of per-key hashes. Only on a mismatch
 /// does it check individual keys, to name a few.
+///
+/// A random sample of the backup's keys divides the key space into ranges of about one page, which
+/// keeps the time linear. The ranges are contiguous and unbounded at both ends, so they include any
+/// key that is not in the backup.
 public final class KeyVerifier {
     private static final int NAMED_MAX = 5;
     private static final int HASH_LONGS = 4;
+
+    /// The mean size of a range. Each key counts with some overhead, which limits their number.
+    private static final int RANGE_BYTES = 512 << 10;
+
+    private static final int KEY_OVERHEAD_BYTES = 512;
+    private static final byte[] UNBOUNDED = {};
+
+    /// As the end of a range, etcd reads this key as "no limit".
+    private static final byte[] LOWEST = {0};
 
     private final BackupKeys backupKeys;
     private final Served served;
@@ -33,7 +47,7 @@ public final class KeyVerifier {
     interface Served {
         Optional<Entry> find(byte[] key) throws EtcdException, InterruptedException;
 
-        void forEach(long revision, Consumer<Entry> consumer)
+        void forEach(byte[] first, byte[] end, long revision, Consumer<Entry> consumer)
                 throws EtcdException, InterruptedException;
     }
 
@@ -55,9 +69,9 @@ public final class KeyVerifier {
                     }
 
                     @Override
-                    public void forEach(long at, Consumer<Entry> consumer)
+                    public void forEach(byte[] first, byte[] end, long at, Consumer<Entry> consumer)
                             throws EtcdException, InterruptedException {
-                        served.forEach(at, consumer);
+                        served.forEach(first, end, at, consumer);
                     }
                 },
                 revision);
@@ -72,9 +86,24 @@ public final class KeyVerifier {
 
     public Comparison compare() throws IOException, InterruptedException, EtcdException {
         var wanted = new Sum();
-        backupKeys.forEach(wanted::add);
+        var ends = new ArrayList<byte[]>();
+        var random = new SplittableRandom(revision);
+        backupKeys.forEach(key -> {
+            wanted.add(key);
+            if (random.nextInt(RANGE_BYTES)
+                            < KEY_OVERHEAD_BYTES + key.key().length + key.value().length
+                    && !Arrays.equals(key.key(), LOWEST)) {
+                ends.add(key.key());
+            }
+        });
+        ends.sort(Arrays::compareUnsigned);
+        ends.add(UNBOUNDED);
         var found = new Sum();
-        served.forEach(revision, held -> found.add(of(held)));
+        var first = UNBOUNDED;
+        for (var end : ends) {
+            served.forEach(first, end, revision, held -> found.add(of(held)));
+            first = end;
+        }
         return found.sameAs(wanted)
                 ? new Comparison(found.keys, Optional.empty(), "")
                 : new Comparison(

@@ -32,19 +32,28 @@ class KeyVerifierTest {
 
     @TempDir private Path root;
     private final List<Entry> served = new ArrayList<>();
+    private final List<Integer> ranges = new ArrayList<>();
     private SnapshotFile base;
     private BackupKeys kept;
 
-    private record Living(List<Entry> keys) implements KeyVerifier.Served {
+    /// @param ranges receives the number of keys in each range that is read
+    private record Living(List<Entry> keys, List<Integer> ranges) implements KeyVerifier.Served {
         @Override
         public Optional<Entry> find(byte[] key) {
             return keys.stream().filter(held -> Arrays.equals(held.key(), key)).findFirst();
         }
 
         @Override
-        public void forEach(long revision, Consumer<Entry> consumer) {
+        public void forEach(byte[] first, byte[] end, long revision, Consumer<Entry> consumer) {
             assertThat(revision).isEqualTo(REVISION);
-            keys.forEach(consumer);
+            var range =
+                    keys.stream()
+                            .filter(held -> Arrays.compareUnsigned(held.key(), first) >= 0)
+                            .filter(held ->
+                                    end.length == 0 || Arrays.compareUnsigned(held.key(), end) < 0)
+                            .toList();
+            ranges.add(range.size());
+            range.forEach(consumer);
         }
     }
 
@@ -52,7 +61,7 @@ class KeyVerifierTest {
     void serveBackupKeysInAnotherOrder() throws Exception {
         var source = new SmallEtcd(new Random(1));
         for (int i = 0; i < 20; i++) {
-            source.write(Instant.EPOCH, "value " + i);
+            source.write(Instant.EPOCH, "value " + i + "x".repeat(400_000));
         }
         base = SnapshotFile.open(Files.write(root.resolve("db"), source.snapshot()));
         kept = new BackupKeys(Rebuild.from(base), KeyScope.all());
@@ -73,7 +82,7 @@ class KeyVerifierTest {
     }
 
     private KeyVerifier.Comparison compare() throws Exception {
-        return new KeyVerifier(kept, new Living(served), REVISION).compare();
+        return new KeyVerifier(kept, new Living(served, ranges), REVISION).compare();
     }
 
     private static byte[] bytes(String text) {
@@ -123,6 +132,26 @@ class KeyVerifierTest {
 
         assertThat(found.problem()).isPresent();
         assertThat(found.differing()).isEqualTo(KeyText.of(missing.key()));
+    }
+
+    @Test
+    void readsEachKeyOnceInShortRanges() throws Exception {
+        compare();
+
+        assertThat(ranges).allMatch(keys -> keys <= served.size() / 2);
+        assertThat(ranges.stream().mapToInt(keys -> keys).sum()).isEqualTo(served.size());
+    }
+
+    @Test
+    void detectsExtraKeyBeforeBetweenAndAfterTheRanges() throws Exception {
+        var extras = new ArrayList<>(List.of(new byte[] {0}, new byte[] {-1, -1}));
+        served.forEach(held -> extras.add(Arrays.copyOf(held.key(), held.key().length + 1)));
+        for (var extra : extras) {
+            served.add(new Entry(extra, bytes("value"), 7, 7, 1, 0));
+
+            assertThat(compare().problem()).as(KeyText.of(extra)).isPresent();
+            served.removeLast();
+        }
     }
 
     @Test

@@ -196,17 +196,22 @@ public final class KeyValueClient implements AutoCloseable {
         return await("put", () -> keys.txn().If(unchanged).Then(put).commit()).isSucceeded();
     }
 
-    /// Passes every key at a revision to a consumer, in key order, holding one page in memory. A
-    /// page that is too large is requested again with a smaller limit.
+    /// Passes the keys of a range to a consumer, in key order, holding one page in memory. A page
+    /// that is too large is requested again with a smaller limit.
     ///
+    /// For each page, etcd counts all remaining keys of the range (`treeIndex.Revisions` in
+    /// `server/storage/mvcc/index.go`). Divide many keys into ranges of about one page.
+    ///
+    /// @param first the first key; empty for the lowest
+    /// @param end the key after the range; empty for no limit
     /// @param revision must not be compacted
-    public void forEach(long revision, Consumer<Entry> consumer)
+    public void forEach(byte[] first, byte[] end, long revision, Consumer<Entry> consumer)
             throws EtcdException, InterruptedException {
-        var from = ZERO;
-        long limit = PAGE_KEYS_MIN;
+        var from = first.length == 0 ? ZERO : ByteSequence.from(first);
+        var to = end.length == 0 ? ZERO : ByteSequence.from(end);
+        long limit = PAGE_KEYS_MAX;
         while (true) {
-            var option =
-                    GetOption.builder().withRange(ZERO).withRevision(revision).withLimit(limit);
+            var option = GetOption.builder().withRange(to).withRevision(revision).withLimit(limit);
             var start = from;
             GetResponse page;
             try {

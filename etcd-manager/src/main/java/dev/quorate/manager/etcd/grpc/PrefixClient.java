@@ -5,6 +5,7 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.KeyValue;
+import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.op.Cmp;
 import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
@@ -23,11 +24,12 @@ import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 
 /// Reads, changes and watches the keys below one prefix. Keys are relative to the prefix, and
 /// ranges exclude their end. Reads are linearizable.
 public final class PrefixClient implements AutoCloseable {
-    private static final long PAGE_VALUES = 256;
+    private static final int PAGE_VALUES = 256;
     private static final long PAGE_KEYS = 16_384;
 
     private final KeyValueClient connection;
@@ -59,31 +61,40 @@ public final class PrefixClient implements AutoCloseable {
         record Delete(String from, String to) implements Change {}
     }
 
-    /// Reads a range in pages.
+    /// Reads a range in pages. For each page, etcd counts all remaining keys of the range. After
+    /// the first page, values are therefore read in short ranges, whose keys are listed first.
     ///
     /// @param values false to leave the values empty
     public Range range(String from, String to, boolean values)
             throws EtcdException, InterruptedException {
         var entries = new TreeMap<String, Entry>();
-        long revision = 0;
-        while (true) {
-            var start = key(entries.isEmpty() ? from : entries.lastKey() + "\0");
-            var option =
-                    GetOption.builder()
-                            .withRange(key(to))
-                            .withRevision(revision)
-                            .withKeysOnly(!values)
-                            .withLimit(values ? PAGE_VALUES : PAGE_KEYS)
-                            .build();
-            var page =
-                    connection.await(
-                            "read", () -> connection.client().getKVClient().get(start, option));
-            revision = revision == 0 ? page.getHeader().getRevision() : revision;
-            page.getKvs().forEach(pair -> entries.put(name(pair), Entry.of(pair)));
-            if (!page.isMore()) {
-                return new Range(revision, entries);
+        var page = page(from, to, 0, values);
+        long revision = page.getHeader().getRevision();
+        page.getKvs().forEach(pair -> entries.put(name(pair), Entry.of(pair)));
+        while (page.isMore()) {
+            page = page(name(page.getKvs().getLast()) + "\0", to, revision, false);
+            for (var keys :
+                    page.getKvs().stream().gather(Gatherers.windowFixed(PAGE_VALUES)).toList()) {
+                var end = name(keys.getLast()) + "\0";
+                var pairs =
+                        values ? page(name(keys.getFirst()), end, revision, true).getKvs() : keys;
+                pairs.forEach(pair -> entries.put(name(pair), Entry.of(pair)));
             }
         }
+        return new Range(revision, entries);
+    }
+
+    private GetResponse page(String from, String to, long revision, boolean values)
+            throws EtcdException, InterruptedException {
+        var option =
+                GetOption.builder()
+                        .withRange(key(to))
+                        .withRevision(revision)
+                        .withKeysOnly(!values)
+                        .withLimit(values ? PAGE_VALUES : PAGE_KEYS)
+                        .build();
+        return connection.await(
+                "read", () -> connection.client().getKVClient().get(key(from), option));
     }
 
     /// Runs a transaction.
