@@ -153,7 +153,7 @@ final class SnapshotCheck implements Check {
     private Compared compare(SnapshotReport report) throws IOException, InterruptedException {
         var members = snapshot.members().stream().map(MemberView::endpoint).toList();
         try (var file = SnapshotFile.open(snapshot.file())) {
-            return hashCheck.compare(file, report.revision(), snapshot.source().member(), members);
+            return hashCheck.compare(file, report, snapshot.source().member(), members);
         }
     }
 }

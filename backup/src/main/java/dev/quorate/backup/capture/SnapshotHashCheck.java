@@ -3,6 +3,7 @@ package dev.quorate.backup.capture;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.backup.snapshot.mvcc.HashKv.Hash;
 import dev.quorate.manager.etcd.Endpoint;
@@ -49,13 +50,20 @@ final class SnapshotHashCheck {
 
     /// @param source the member that provided the snapshot
     /// @param members the healthy members, followers first
-    Compared compare(SnapshotFile file, long revision, MemberId source, List<Endpoint> members)
+    Compared compare(
+            SnapshotFile file, SnapshotReport report, MemberId source, List<Endpoint> members)
             throws IOException, InterruptedException {
+        long revision = report.revision();
         var agreed = new ArrayList<HashKvSample>();
         var mismatches = new ArrayList<String>();
         for (var member : members.stream().limit(MEMBERS_MAX).toList()) {
             var hashSample = ask(member, revision);
             if (hashSample.isPresent()
+                    && hashSample.get().compactRevision() == report.compactRevision()
+                    && hashSample.get().hash() == report.hashKv()) {
+                // The structure check has already computed this hash.
+                agreed.add(hashSample.get());
+            } else if (hashSample.isPresent()
                     && file.hashKv(revision, hashSample.get().compactRevision())
                             instanceof HashKv.Hash expected) {
                 if (expected.matches(hashSample.get().hash())) {

@@ -2,9 +2,9 @@ package dev.quorate.backup.repository;
 
 import com.github.luben.zstd.ZstdOutputStream;
 
+import dev.quorate.BackgroundTask;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.ThreadFailure;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
@@ -15,8 +15,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
@@ -26,6 +24,9 @@ import java.util.zip.CheckedOutputStream;
 final class SnapshotEncoder implements ObjectSource {
     /// Level 1 is faster than the network and within a few percent of the default level's size.
     private static final int COMPRESSION_LEVEL = 1;
+
+    /// Each worker compresses about 400 MB/s, and needs a few MiB outside the heap.
+    private static final int WORKERS_MAX = 4;
 
     private static final int READ_BYTES = 1 << 20;
 
@@ -56,9 +57,7 @@ final class SnapshotEncoder implements ObjectSource {
     @Override
     public void writeTo(OutputStream store) throws IOException, InterruptedException {
         var out = new CheckedOutputStream(store, sent);
-        var check = new FutureTask<>(draft.check()::run);
-        var thread = Thread.ofPlatform().name("snapshot-check").daemon().start(check);
-        try {
+        try (var check = new BackgroundTask<>("snapshot-check", draft.check()::run)) {
             if (draft.recipients().any()) {
                 try (var encrypting = draft.recipients().encrypt(out)) {
                     compress(encrypting, check);
@@ -66,26 +65,20 @@ final class SnapshotEncoder implements ObjectSource {
             } else {
                 compress(out, check);
             }
-        } finally {
-            // Wait for the check even if interrupted, because the caller deletes the file next.
-            var interrupted = Thread.interrupted();
-            thread.interrupt();
-            thread.join();
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 
     /// Compresses the file and checks that the disk returned the same bytes that were verified. A
     /// CRC is enough to detect disk faults; a second SHA-256 would add 20% to the backup time on
     /// CPUs without SHA instructions.
-    private void compress(OutputStream out, FutureTask<Checked> check)
+    private void compress(OutputStream out, BackgroundTask<Checked> check)
             throws IOException, InterruptedException {
         var buffer = new byte[READ_BYTES];
         try (var in = new CheckedInputStream(Files.newInputStream(file), new CRC32C());
                 var compressed = new ZstdOutputStream(out, COMPRESSION_LEVEL)) {
             compressed.setChecksum(true);
+            compressed.setWorkers(
+                    Math.min(Runtime.getRuntime().availableProcessors(), WORKERS_MAX));
             for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
                 compressed.write(buffer, 0, read);
                 listener.transferred(read);
@@ -93,21 +86,12 @@ final class SnapshotEncoder implements ObjectSource {
             if (!check.isDone()) {
                 listener.started("checking", 0);
             }
-            var found = outcome(check);
+            var found = check.get();
             if ((int) in.getChecksum().getValue() != found.report().snapshotCrc32c()
                     || found.report().revision() != draft.revision()) {
                 throw changed();
             }
             checked = Optional.of(found);
-        }
-    }
-
-    private static Checked outcome(FutureTask<Checked> check)
-            throws IOException, InterruptedException {
-        try {
-            return check.get();
-        } catch (ExecutionException failed) {
-            throw ThreadFailure.of(failed);
         }
     }
 

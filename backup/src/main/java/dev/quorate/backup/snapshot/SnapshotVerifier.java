@@ -1,5 +1,6 @@
 package dev.quorate.backup.snapshot;
 
+import dev.quorate.BackgroundTask;
 import dev.quorate.backup.snapshot.bolt.BoltBuckets;
 import dev.quorate.backup.snapshot.bolt.BoltFile;
 import dev.quorate.backup.snapshot.bolt.Corruption;
@@ -17,8 +18,6 @@ import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 
 /// Verifies a whole file: the trailer, both meta pages, all reachable pages, the freelist, and
 /// every entry and record. This is stricter than `bbolt check` (`tx_check.go`) and `snapshot
@@ -41,12 +40,11 @@ final class SnapshotVerifier {
     }
 
     SnapshotVerdict verify(TrailerRule rule) throws IOException, InterruptedException {
-        var task = new FutureTask<>(new DatabaseDigest(bytes, container));
-        var thread = Thread.ofPlatform().name("snapshot-digest").daemon().start(task);
-        try {
+        try (var task =
+                new BackgroundTask<>("snapshot-digest", new DatabaseDigest(bytes, container))) {
             var findings = new ArrayList<>(container.findings());
             var pass = attempt(this::readAll, findings);
-            var digest = attempt(() -> outcome(task), findings);
+            var digest = attempt(task::get, findings);
             digest.flatMap(DatabaseDigest.Result::finding).ifPresent(findings::add);
             if (rule == TrailerRule.REQUIRED && !container.trailerPresent() && findings.isEmpty()) {
                 findings.add(
@@ -60,9 +58,6 @@ final class SnapshotVerifier {
                             pass.orElseThrow()
                                     .report(bytes.length(), container, digest.orElseThrow()))
                     : new SnapshotVerdict.Corrupt(List.copyOf(findings));
-        } finally {
-            thread.interrupt();
-            thread.join();
         }
     }
 
@@ -77,18 +72,6 @@ final class SnapshotVerifier {
                 pass.sumCompacted(new HashKvReader(new FileHistory(contents), seed), arena);
                 return pass;
             }
-        }
-    }
-
-    private static DatabaseDigest.Result outcome(FutureTask<DatabaseDigest.Result> task)
-            throws InterruptedException {
-        try {
-            return task.get();
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof InternalError fault) {
-                throw fault;
-            }
-            throw new IllegalStateException("cannot compute the snapshot digest", e.getCause());
         }
     }
 

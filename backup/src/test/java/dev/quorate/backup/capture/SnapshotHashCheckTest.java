@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
@@ -78,8 +80,9 @@ class SnapshotHashCheckTest {
     private Optional<Sampled> evidence(List<Endpoint> members, Set<Endpoint> answering)
             throws Exception {
         try (var snapshot = SnapshotFile.open(file)) {
+            var intact = (SnapshotVerdict.Intact) snapshot.verify(TrailerRule.REQUIRED);
             return new SnapshotHashCheck(members(answering), InstantSource.system())
-                    .compare(snapshot, data.revision(), id(SOURCE), members)
+                    .compare(snapshot, intact.report(), id(SOURCE), members)
                     .evidence();
         }
     }

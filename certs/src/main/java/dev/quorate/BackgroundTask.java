@@ -1,0 +1,48 @@
+package dev.quorate;
+
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+
+/// Runs CPU-bound work on its own thread, for the duration of a `try` block.
+public final class BackgroundTask<T> implements AutoCloseable {
+    private final FutureTask<T> task;
+    private final Thread thread;
+
+    public BackgroundTask(String name, Callable<T> work) {
+        task = new FutureTask<>(work);
+        thread = Thread.ofPlatform().name(name).daemon().start(task);
+    }
+
+    public boolean isDone() {
+        return task.isDone();
+    }
+
+    /// Waits for the result, and throws the exception of failed work.
+    public T get() throws IOException, InterruptedException {
+        try {
+            return task.get();
+        } catch (ExecutionException failed) {
+            throw ThreadFailure.of(failed);
+        }
+    }
+
+    /// Interrupts unfinished work. Waits for it even if the caller is interrupted, because the
+    /// caller closes or deletes its files next.
+    @Override
+    public void close() {
+        thread.interrupt();
+        var interrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join();
+            } catch (InterruptedException _) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
