@@ -79,7 +79,8 @@ final class SnapshotScan {
     /// the first pass.
     void sumCompacted(HashKvReader reader, Arena arena) throws IOException, InterruptedException {
         long compactRevision = state.compactRevision();
-        if (compactRevision <= 0) {
+        // If every entry is the newest put of its key, as in a rebuilt file, all are included.
+        if (compactRevision <= 0 || index.live() == entries) {
             return;
         }
         hashKv =

@@ -1,6 +1,8 @@
 package dev.quorate.restore.rebuild;
 
 import dev.quorate.backup.snapshot.SnapshotState.Alarm;
+import dev.quorate.backup.snapshot.mvcc.Entry;
+import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 
 import java.io.IOException;
 import java.util.HashSet;
@@ -29,27 +31,39 @@ public record ContentSummary(
 
     /// Reads every key to build the summary.
     public static ContentSummary of(StagedInputs inputs) throws IOException, InterruptedException {
-        var encryptionKeys = new TreeSet<KubernetesEncryptionKey>();
-        Set<Long> leases = new HashSet<>();
-        long[] keys = {0};
-        inputs.rebuild()
-                .forEachLive(entry -> {
-                    keys[0]++;
-                    KubernetesEncryptionKey.of(entry.value()).ifPresent(encryptionKeys::add);
-                    if (entry.lease() != 0) {
-                        leases.add(entry.lease());
-                    }
-                });
-        var made = new HashSet<>(leases);
-        inputs.base().forEachLease(lease -> made.remove(lease.id()));
-        var ttls = inputs.leases();
-        List<Alarm> alarms = inputs.base().state().alarms();
-        return new ContentSummary(
-                keys[0],
-                List.copyOf(encryptionKeys),
-                leases.size(),
-                made.size(),
-                made.stream().filter(lease -> ttls.grantedSeconds(lease).isEmpty()).count(),
-                alarms.size());
+        var counter = new Counter();
+        inputs.rebuild().forEachLive(counter);
+        return counter.summary(inputs);
+    }
+
+    /// Builds the summary from the live keys.
+    static final class Counter implements EntryVisitor {
+        private final Set<KubernetesEncryptionKey> encryptionKeys = new TreeSet<>();
+        private final Set<Long> leases = new HashSet<>();
+        private long keys;
+
+        @Override
+        public void visit(Entry entry) throws IOException {
+            keys++;
+            KubernetesEncryptionKey.of(entry.valueStart(KubernetesEncryptionKey.PREFIX_BYTES_MAX))
+                    .ifPresent(encryptionKeys::add);
+            if (entry.lease() != 0) {
+                leases.add(entry.lease());
+            }
+        }
+
+        ContentSummary summary(StagedInputs inputs) throws IOException {
+            var made = new HashSet<>(leases);
+            inputs.base().forEachLease(lease -> made.remove(lease.id()));
+            var ttls = inputs.leases();
+            List<Alarm> alarms = inputs.base().state().alarms();
+            return new ContentSummary(
+                    keys,
+                    List.copyOf(encryptionKeys),
+                    leases.size(),
+                    made.size(),
+                    made.stream().filter(lease -> ttls.grantedSeconds(lease).isEmpty()).count(),
+                    alarms.size());
+        }
     }
 }

@@ -12,7 +12,7 @@ public record KubernetesEncryptionKey(String provider, String version, String ke
         implements Comparable<KubernetesEncryptionKey> {
     private static final Pattern PREFIX =
             Pattern.compile("k8s:enc:([\\w-]+):(v\\d+):([^:\\p{Cntrl}]+):.*", Pattern.DOTALL);
-    private static final int PREFIX_BYTES_MAX = 512;
+    static final int PREFIX_BYTES_MAX = 512;
 
     /// Parses the prefix of a value.
     static Optional<KubernetesEncryptionKey> of(byte[] value) {

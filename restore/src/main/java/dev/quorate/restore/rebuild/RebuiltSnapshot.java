@@ -1,5 +1,6 @@
 package dev.quorate.restore.rebuild;
 
+import dev.quorate.BackgroundTask;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -10,6 +11,7 @@ import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.restore.plan.RestoreChain;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -24,18 +26,27 @@ public record RebuiltSnapshot(
         RebuildResult rebuilt,
         ContentSummary contents,
         Optional<HashKvSample> sample) {
-    /// Verifies the inputs against the source cluster's HashKV samples, then writes the file and
-    /// reads it back.
+    /// Writes the file and reads it back, while another thread verifies the inputs against the
+    /// source cluster's HashKV samples. A failure leaves no file.
     ///
     /// @param target a file that does not exist, in a directory that does
     /// @throws OperatorException [Failure#MISMATCH] if verification fails
     public static RebuiltSnapshot write(StagedInputs inputs, RebuildOptions options, Path target)
             throws IOException, InterruptedException {
-        try {
-            var sample = compare(inputs);
-            var contents = ContentSummary.of(inputs);
-            var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target);
-            return new RebuiltSnapshot(inputs.chain(), inputs.leases(), rebuilt, contents, sample);
+        try (var sample = new BackgroundTask<>("rebuild-check", () -> compare(inputs))) {
+            var counter = new ContentSummary.Counter();
+            var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target, counter);
+            try {
+                return new RebuiltSnapshot(
+                        inputs.chain(),
+                        inputs.leases(),
+                        rebuilt,
+                        counter.summary(inputs),
+                        sample.get());
+            } catch (Throwable failed) {
+                Files.delete(target);
+                throw failed;
+            }
         } catch (RebuildException | SnapshotException impossible) {
             throw ErrorCode.BACKUP_DAMAGED.error(
                     "cannot rebuild revision %d from backup %s: %s"

@@ -24,6 +24,9 @@ public final class LeafPage {
     /// The rest of a large leaf is read sequentially, so it needs no prefetch.
     private static final int FETCHED_BYTES_MAX = 16 * 1024;
 
+    /// Most passes skip the values, so prefetching large records would only waste bandwidth.
+    private static final int FETCHED_RECORD_BYTES_MAX = 1024;
+
     private final FileBytes bytes;
     private long table;
     private int count;
@@ -45,7 +48,9 @@ public final class LeafPage {
                     "a table of %d elements does not fit in %d bytes"
                             .formatted(count, end - offset));
         }
-        bytes.prefetch(offset, Math.min(end, offset + FETCHED_BYTES_MAX));
+        if (end - offset < (long) count * FETCHED_RECORD_BYTES_MAX) {
+            bytes.prefetch(offset, Math.min(end, offset + FETCHED_BYTES_MAX));
+        }
         long previousEnd = dataStart;
         long previousKey = 0;
         long previousLength = 0;

@@ -41,6 +41,11 @@ public abstract sealed class Entry permits EntryCursor, EventEntry {
         return copy(fields().valueOffset, fields().valueLength);
     }
 
+    /// Returns at most the given number of bytes from the start of the value.
+    public byte[] valueStart(int bytes) throws SnapshotException {
+        return copy(fields().valueOffset, Math.min(bytes, valueLength()));
+    }
+
     /// Returns the revision at which the key was created, or 0 for a tombstone.
     public long createRevision() {
         return fields().createRevision;

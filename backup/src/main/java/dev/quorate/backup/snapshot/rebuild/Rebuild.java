@@ -223,7 +223,13 @@ public record Rebuild(
     /// @throws RebuildException if the base and events cannot produce the requested revision
     /// @throws SnapshotException if the base cannot be read
     public RebuildResult writeTo(Path target) throws IOException, InterruptedException {
-        return new RebuildSource(this).writeTo(target);
+        return writeTo(target, _ -> {});
+    }
+
+    /// Also does the work of [#forEachLive], if possible in the pass that writes the file.
+    public RebuildResult writeTo(Path target, EntryVisitor live)
+            throws IOException, InterruptedException {
+        return new RebuildSource(this).writeTo(target, live);
     }
 
     private static void require(boolean condition, String what, long value) {

@@ -106,9 +106,9 @@ final class RebuildSource {
         });
     }
 
-    RebuildResult writeTo(Path target) throws IOException, InterruptedException {
+    RebuildResult writeTo(Path target, EntryVisitor live) throws IOException, InterruptedException {
         requireReachable();
-        return reading(() -> new RebuildWriter(this, compaction()).writeTo(target));
+        return reading(() -> new RebuildWriter(this, compaction()).writeTo(target, live));
     }
 
     /// Returns the positions of the entries that survive a compaction, excluding tombstones.

@@ -1,10 +1,12 @@
 package dev.quorate.backup.snapshot.rebuild;
 
+import dev.quorate.BackgroundTask;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.mvcc.Compaction;
+import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 import dev.quorate.backup.snapshot.mvcc.RebuildException;
 import dev.quorate.backup.snapshot.mvcc.RebuildException.Reason;
 import dev.quorate.io.DurableFiles;
@@ -33,7 +35,7 @@ final class RebuildWriter {
         this.compaction = compaction;
     }
 
-    RebuildResult writeTo(Path target) throws IOException, InterruptedException {
+    RebuildResult writeTo(Path target, EntryVisitor live) throws IOException, InterruptedException {
         if (Files.exists(target)) {
             throw new FileAlreadyExistsException(target.toString());
         }
@@ -43,9 +45,14 @@ final class RebuildWriter {
         var partial = Files.createTempFile(directory, target.getFileName() + ".", ".partial");
         try (var arena = Arena.ofConfined()) {
             var database = new RebuiltDatabase(source, compaction, arena);
-            database.writeTo(partial);
+            database.writeTo(partial, live);
             source.requireUnchanged();
-            var report = readBack(partial, database.entries());
+            SnapshotReport report;
+            try (var sync =
+                    new BackgroundTask<>("rebuild-sync", () -> append(partial, new byte[0]))) {
+                report = readBack(partial, database.entries());
+                var _ = sync.get();
+            }
             append(partial, HexFormat.of().parseHex(report.sha256()));
             DurableFiles.rename(partial, target);
             return database.result(target, report.withTrailer());
@@ -98,13 +105,15 @@ final class RebuildWriter {
         }
     }
 
-    private static void append(Path file, byte[] trailer) throws IOException {
+    /// Also syncs the file.
+    private static Path append(Path file, byte[] trailer) throws IOException {
         try (var channel =
                 FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.APPEND)) {
             for (var bytes = ByteBuffer.wrap(trailer); bytes.hasRemaining(); ) {
                 channel.write(bytes);
             }
             channel.force(true);
+            return file;
         }
     }
 }

@@ -13,6 +13,7 @@ import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.bolt.TreeWriter;
 import dev.quorate.backup.snapshot.mvcc.Compaction;
 import dev.quorate.backup.snapshot.mvcc.Entry;
+import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 import dev.quorate.backup.snapshot.mvcc.HashKvSum;
 
 import java.io.IOException;
@@ -55,7 +56,8 @@ final class RebuiltDatabase {
         this.reached = base.pageSet(arena);
     }
 
-    void writeTo(Path file) throws IOException, InterruptedException {
+    /// @param liveKeys visits the keys that exist at the revision
+    void writeTo(Path file, EntryVisitor liveKeys) throws IOException, InterruptedException {
         var plan = source.plan();
         int pageBytes = plan.pageBytes() == 0 ? (int) base.meta().pageBytes() : plan.pageBytes();
         var buckets = base.requiredBuckets(reached);
@@ -63,7 +65,8 @@ final class RebuiltDatabase {
                 var database = new DatabaseWriter(channel, pageBytes);
                 var live = new LiveLeases(source.seed())) {
             var key = buckets.find(BucketName.KEY).orElseThrow();
-            database.bucket(BucketName.KEY, key.sequence(), tree -> writeEntries(tree, live));
+            database.bucket(
+                    BucketName.KEY, key.sequence(), tree -> writeEntries(tree, live, liveKeys));
             for (var bucket : buckets.headers()) {
                 if (!bucket.name().equals(BucketName.KEY)) {
                     copy(bucket, added(bucket.name(), live), database);
@@ -89,8 +92,12 @@ final class RebuiltDatabase {
                 leasesAssumed);
     }
 
-    private void writeEntries(TreeWriter tree, LiveLeases live)
+    private void writeEntries(TreeWriter tree, LiveLeases live, EntryVisitor liveKeys)
             throws IOException, InterruptedException {
+        boolean onlyLive = compaction.revision() >= source.revision();
+        if (!onlyLive) {
+            source.forEachLive(liveKeys);
+        }
         if (compaction.equals(Compaction.NONE)) {
             source.history().forEachUpTo(source.revision(), entry -> write(entry, tree, live));
             return;
@@ -103,6 +110,9 @@ final class RebuiltDatabase {
                         entry -> {
                             if (compaction.keeps(entry, ++number[0], newest)) {
                                 write(entry, tree, live);
+                                if (onlyLive && !entry.tombstone() && !entry.bumpMark()) {
+                                    liveKeys.visit(entry);
+                                }
                             }
                         });
         if (compaction.bumped()) {
