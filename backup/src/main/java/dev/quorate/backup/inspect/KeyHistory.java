@@ -236,10 +236,10 @@ public record KeyHistory(
                                 encryptedFor(manifest.encryption().orElseThrow().recipients())));
                 return;
             }
-            scratch.requireSpace(manifest.raw().bytes());
+            scratch.requireSpace(manifest.raw().bytes() - backups.reuse().bytes());
             var file = scratch.newFile();
             try {
-                backups.fetch(manifest, file, listener);
+                backups.stage(manifest, file, listener);
                 try (var snapshot = SnapshotFile.open(file)) {
                     entries(snapshot, range);
                 }

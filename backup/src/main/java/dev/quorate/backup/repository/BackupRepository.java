@@ -60,6 +60,7 @@ public final class BackupRepository {
     private final AgeIdentities identities;
     private final RepositoryOwnership ownership;
     private final Optional<VerifyingKey> signer;
+    private final SnapshotReuse reuse = new SnapshotReuse();
 
     private BackupRepository(
             BackupStore store,
@@ -237,6 +238,26 @@ public final class BackupRepository {
         } finally {
             Files.deleteIfExists(partial);
         }
+    }
+
+    /// Like [#fetch], but for a scratch file that only this process reads. It skips the sync and
+    /// the `structure` check. The caller deletes the file, even after a failure.
+    public void stage(Manifest manifest, Path file, TransferListener listener) throws IOException {
+        if (reuse.link(manifest, file)) {
+            return;
+        }
+        requireDecryptable(manifest);
+        listener.started("fetching " + manifest.id(), manifest.stored().bytes());
+        var damage = new SnapshotDecoder(store, layout, manifest, identities).stage(file, listener);
+        if (damage.isPresent()) {
+            throw damage.get().exception(manifest.id(), layout.cluster(), alternative(manifest));
+        }
+        reuse.keep(manifest, file);
+    }
+
+    /// While the result is open, [#stage] does not download the same snapshot twice in a row.
+    public SnapshotReuse reuse() {
+        return reuse;
     }
 
     /// Returns the newest other backup that has the same signer and no known problems.

@@ -10,6 +10,7 @@ import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.DecryptionException;
 import dev.quorate.backup.format.DigestingInput;
+import dev.quorate.backup.format.ReadAhead;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
@@ -22,20 +23,25 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DigestingOutput;
+import dev.quorate.io.DurableFiles;
 
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 
 /// Streams the data of one backup from the store, using constant memory, and checks it against the
 /// manifest.
 final class SnapshotDecoder {
-    private static final int COPY_BYTES = 64 << 10;
+    private static final int COPY_BYTES = 256 << 10;
 
     private final BackupStore store;
     private final ObjectKey data;
@@ -81,8 +87,35 @@ final class SnapshotDecoder {
         return copy(raw, listener).or(() -> rawMismatch(raw.digest()));
     }
 
-    /// Decrypts and decompresses the stored object into a sink. The output is not hashed here,
-    /// because [#inspect] does that together with the check of etcd's trailer.
+    /// Decodes the stored object into a file for reading, without syncing it.
+    ///
+    /// The signed digest shows that the object is the one that passed the `structure` check during
+    /// the backup, and zstd's checksum covers the decompression. Only the local disk remains, for
+    /// which a CRC is enough.
+    ///
+    /// @return the corruption found in the backup
+    Optional<BackupCorruption> stage(Path file, TransferListener listener) throws IOException {
+        var written = new CRC32C();
+        try (var out = Channels.newOutputStream(DurableFiles.create(file))) {
+            var damage = copy(new CheckedOutputStream(out, written), listener);
+            if (damage.isPresent()) {
+                return damage;
+            }
+        }
+        var found = new CRC32C();
+        try (var in = FileChannel.open(file)) {
+            var buffer = ByteBuffer.allocateDirect(COPY_BYTES);
+            while (in.read(buffer.clear()) >= 0) {
+                found.update(buffer.flip());
+            }
+        }
+        if (found.getValue() != written.getValue()) {
+            throw new IOException(file + " changed on the local disk after it was written");
+        }
+        return Optional.empty();
+    }
+
+    /// Decrypts and decompresses the stored object into a sink. The output is not hashed here.
     ///
     /// @return the corruption found, in which case the caller must discard the output
     Optional<BackupCorruption> copy(OutputStream sink, TransferListener listener)
@@ -114,11 +147,14 @@ final class SnapshotDecoder {
                                 "after decompression, " + difference(decoded, manifest.raw())));
     }
 
+    /// Uses three threads: to download, hash and decrypt, to decompress, and to write.
+    ///
     /// @return why decoding failed, if it did
     private Optional<String> decode(DigestingInput stored, OutputStream sink) throws IOException {
         var buffer = new byte[COPY_BYTES];
         long bytes = 0;
-        try (var decoded = new ZstdInputStream(decrypted(new Unclosed(stored)))) {
+        try (var compressed = new ZstdInputStream(new ReadAhead(decrypted(stored)));
+                var decoded = new ReadAhead(compressed)) {
             int read = decoded.read(buffer);
             while (read >= 0) {
                 bytes += read;
@@ -203,20 +239,5 @@ final class SnapshotDecoder {
                                                 manifest.compactRevision(),
                                                 manifest.keys(),
                                                 manifest.hashKv())));
-    }
-
-    /// Keeps the underlying stream open when the decompressor is closed.
-    private static final class Unclosed extends FilterInputStream {
-        Unclosed(InputStream in) {
-            super(in);
-        }
-
-        @Override
-        public int read(byte[] buffer, int offset, int length) throws IOException {
-            return in.read(buffer, offset, length);
-        }
-
-        @Override
-        public void close() {}
     }
 }

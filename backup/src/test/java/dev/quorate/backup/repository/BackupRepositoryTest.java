@@ -105,6 +105,50 @@ class BackupRepositoryTest {
     }
 
     @Test
+    void stageHashesOnlyTheStoredObject() throws Exception {
+        var manifest = publish(NOON);
+        var staged = directory.resolve("staged.db");
+        try (var hashed = new HashedBytes()) {
+            backups.stage(manifest, staged, TransferListener.none());
+            assertThat(hashed.count()).isEqualTo(manifest.stored().bytes());
+        }
+        assertThat(staged).hasSameBinaryContentAs(directory.resolve("3.6.16-history.db"));
+    }
+
+    @Test
+    void stageRejectsAChangedObject() throws Exception {
+        var manifest = publish(NOON);
+        flipBit(objectFile(manifest, "data.zst"), 100);
+
+        assertThatThrownBy(() ->
+                        backups.stage(
+                                manifest, directory.resolve("staged.db"), TransferListener.none()))
+                .hasMessageContaining("data is corrupt: sha256 is");
+    }
+
+    @Test
+    void reusesOnlyTheLastStagedSnapshotAndLeavesNoFile() throws Exception {
+        var first = publish(NOON);
+        var second = publish(NOON.plusSeconds(1));
+        var scratch = Files.createDirectory(directory.resolve("scratch"));
+        var file = scratch.resolve("staged.db");
+
+        try (var _ = backups.reuse().open();
+                var hashed = new HashedBytes()) {
+            for (var manifest : List.of(first, first, second, second)) {
+                try (var _ = backups.reuse().open()) {
+                    backups.stage(manifest, file, TransferListener.none());
+                }
+                assertThat(file).hasSameBinaryContentAs(directory.resolve("3.6.16-history.db"));
+                Files.delete(file);
+            }
+            assertThat(hashed.count()).isEqualTo(first.stored().bytes() + second.stored().bytes());
+        }
+
+        assertThat(scratch).isEmptyDirectory();
+    }
+
+    @Test
     void failsWhenSnapshotFileChangesOnDisk() throws Exception {
         var file = GoldenBackup.unpack("3.6.16-history", directory);
         var draft = GoldenBackup.draft(file, NOON);

@@ -22,8 +22,8 @@ import java.util.Optional;
         description = {
             "Compare Kubernetes objects between two points",
             "Lists the objects that were created, updated or deleted between a --from option and"
-                + " the target, which is the latest restorable point by default. Exits with code 3"
-                + " if a changed value is unreadable or has unknown fields."
+                    + " the target, which is the latest restorable point by default. Exits with code 3"
+                    + " if a changed value is unreadable or has unknown fields."
         },
         footer = {
             "  quorate kube diff -c prod -n shop --from-time now-1h",
@@ -86,11 +86,30 @@ public final class KubeDiffCommand extends ObjectCommand {
     public Integer call() throws IOException, InterruptedException {
         var service = service(objects, fields.presenter());
         var later = end();
+        var earlier = start();
         var report =
-                withKeys(
-                        start(),
-                        "From",
-                        from -> withKeys(later, "To", to -> service.diff(from, to)));
+                earlier instanceof RestoreTarget.File || later instanceof RestoreTarget.File
+                        ? withKeys(
+                                earlier,
+                                "From",
+                                from -> withKeys(later, "To", to -> service.diff(from, to)))
+                        : withScope(
+                                null,
+                                scope -> {
+                                    // Both points may need the same snapshot.
+                                    try (var _ = scope.repository().reuse().open()) {
+                                        return withKeys(
+                                                scope,
+                                                earlier,
+                                                "From",
+                                                from ->
+                                                        withKeys(
+                                                                scope,
+                                                                later,
+                                                                "To",
+                                                                to -> service.diff(from, to)));
+                                    }
+                                });
         terminal()
                 .print(
                         report,

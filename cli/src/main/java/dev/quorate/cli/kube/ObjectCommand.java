@@ -152,31 +152,30 @@ abstract class ObjectCommand extends BaseCommand {
     final <T> T withKeys(RestoreTarget target, String label, Reader<BackupKeys, T> reader)
             throws IOException, InterruptedException {
         var file = target instanceof RestoreTarget.File(var path) ? path : null;
-        return withScope(
-                file,
-                scope -> {
-                    try (var selection =
-                            services()
-                                    .keyRestores(scope)
-                                    .select(target, KeyScope.all(), terminal())) {
-                        var point = selection.point();
-                        point.explanation().forEach(terminal()::note);
-                        terminal()
-                                .note(
-                                        "%s revision %d%s"
-                                                .formatted(
-                                                        label,
-                                                        point.revision(),
-                                                        point.time()
-                                                                .map(time ->
-                                                                        ", archived "
-                                                                                + Text.exactTime(
-                                                                                        time
-                                                                                                .notAfter()))
-                                                                .orElse("")));
-                        return reader.read(selection.keys());
-                    }
-                });
+        return withScope(file, scope -> withKeys(scope, target, label, reader));
+    }
+
+    final <T> T withKeys(
+            BackupScope scope, RestoreTarget target, String label, Reader<BackupKeys, T> reader)
+            throws IOException, InterruptedException {
+        try (var selection =
+                services().keyRestores(scope).select(target, KeyScope.all(), terminal())) {
+            var point = selection.point();
+            point.explanation().forEach(terminal()::note);
+            terminal()
+                    .note(
+                            "%s revision %d%s"
+                                    .formatted(
+                                            label,
+                                            point.revision(),
+                                            point.time()
+                                                    .map(time ->
+                                                            ", archived "
+                                                                    + Text.exactTime(
+                                                                            time.notAfter()))
+                                                    .orElse("")));
+            return reader.read(selection.keys());
+        }
     }
 
     /// Prints the warnings and returns the exit code.

@@ -61,7 +61,7 @@ public final class StagedInputs implements AutoCloseable {
             throws IOException, InterruptedException {
         changes = StagedChanges.fetch(source, chain, eventFile, scratch, listener);
         try {
-            source.backups().fetch(chain().base().manifest(), baseFile, listener);
+            source.backups().stage(chain().base().manifest(), baseFile, listener);
         } catch (OperatorException damaged) {
             var left = source.without(chain().base());
             var other = left.fallbackFor(chain());
@@ -71,6 +71,7 @@ public final class StagedInputs implements AutoCloseable {
             changes().spool().ifPresent(EventSpool::close);
             changes = null;
             Files.deleteIfExists(eventFile);
+            Files.deleteIfExists(baseFile);
             scratch.requireSpace(other.get().rawBytes());
             listener.warning(
                     "%s; falling back to backup %s"

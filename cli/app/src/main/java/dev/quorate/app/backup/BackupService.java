@@ -140,7 +140,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
         scratch.requireSpace(manifest.raw().bytes());
         var file = scratch.newFile();
         try (var transfer = progress.transfer()) {
-            scope.repository().fetch(manifest, file, transfer);
+            scope.repository().stage(manifest, file, transfer);
             transfer.started("inspecting " + manifest.id(), 0);
             try (var snapshot = SnapshotFile.open(file)) {
                 return Optional.of(

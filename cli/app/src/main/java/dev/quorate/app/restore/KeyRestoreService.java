@@ -110,12 +110,13 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
             ProgressListener progress)
             throws IOException, InterruptedException {
         var sources = RestoreSources.of(scope, app.clock(), progress);
-        var point = sources.resolve(target, decoder).orThrow();
-        try (var transfer = progress.transfer()) {
+        try (var _ = scope.repository().reuse().open();
+                var transfer = progress.transfer()) {
+            var point = sources.resolve(target, decoder).orThrow();
             var inputs = sources.fetch(point, transfer);
             try {
                 var _ = RebuiltSnapshot.compare(inputs);
-                return new Selection(point, new BackupKeys(inputs.rebuild(), keys), inputs);
+                return new Selection(point, BackupKeys.load(inputs.rebuild(), keys), inputs);
             } catch (Throwable failed) {
                 inputs.close();
                 throw failed;

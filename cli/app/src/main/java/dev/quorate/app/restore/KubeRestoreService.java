@@ -88,7 +88,7 @@ public record KubeRestoreService(
             ProgressListener progress)
             throws IOException, InterruptedException {
         var api = new KubeClient(config);
-        try {
+        try (var _ = scope.repository().reuse().open()) {
             var liveUid = api.clusterUid();
             ObjectRestorer.requireNotTerminating(api, selection);
             var wanted = target.isPresent() ? target.get() : beforeDeletion(selection, progress);

@@ -260,7 +260,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
             throws IOException, InterruptedException {
         var chain = point.chain();
         scope.repository().requireDecryptable(chain.base().manifest());
-        scratch().requireSpace(chain.rawBytes());
+        scratch().requireSpace(chain.rawBytes() - scope.repository().reuse().bytes());
         return StagedInputs.fetch(source(point.target()), chain, scratch(), listener);
     }
 
@@ -276,10 +276,10 @@ public final class RestoreSources implements SnapshotHistorySearch {
     @Override
     public List<Generation> generations(Manifest snapshot, byte[] key)
             throws IOException, InterruptedException {
-        scratch().requireSpace(snapshot.raw().bytes());
+        scratch().requireSpace(snapshot.raw().bytes() - scope.repository().reuse().bytes());
         var file = scratch().newFile();
         try {
-            scope.repository().fetch(snapshot, file, TransferListener.none());
+            scope.repository().stage(snapshot, file, TransferListener.none());
             try (var database = SnapshotFile.open(file)) {
                 return Generation.of(database.entries(), key);
             }

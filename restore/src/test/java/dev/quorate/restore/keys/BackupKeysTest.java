@@ -1,0 +1,51 @@
+package dev.quorate.restore.keys;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
+
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+
+class BackupKeysTest {
+    @ParameterizedTest
+    @CsvSource({"10, true", "50000, false"})
+    void loadsOnlyASmallScopeAndVisitsTheSameKeys(
+            int valueBytes, boolean loaded, @TempDir Path root) throws Exception {
+        var source = new SmallEtcd(new Random(1));
+        for (int i = 0; i < 200; i++) {
+            source.write(Instant.EPOCH, i + "x".repeat(valueBytes));
+        }
+        try (var base = SnapshotFile.open(Files.write(root.resolve("db"), source.snapshot()))) {
+            var keyspace = Rebuild.from(base).upTo(source.revision() - 20);
+            var some = list(new BackupKeys(keyspace, KeyScope.all())).getFirst().key();
+            var scope = new KeyScope.Prefix(Arrays.copyOf(some, 1));
+
+            var keys = BackupKeys.load(keyspace, scope);
+
+            assertThat(keys.loaded().isPresent()).isEqualTo(loaded);
+            assertThat(list(keys))
+                    .hasSizeGreaterThan(1)
+                    .usingRecursiveComparison()
+                    .isEqualTo(list(new BackupKeys(keyspace, scope)));
+        }
+    }
+
+    private static List<BackupKey> list(BackupKeys keys) throws Exception {
+        var found = new ArrayList<BackupKey>();
+        keys.forEach(found::add);
+        return found;
+    }
+}
