@@ -1,5 +1,6 @@
 package dev.quorate.restore.verify;
 
+import dev.quorate.ThreadFailure;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.etcd.EtcdException;
@@ -13,8 +14,12 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
 /// Reads every key from a restored cluster and compares its value, revisions, version and lease
@@ -29,6 +34,7 @@ import java.util.function.Consumer;
 public final class KeyVerifier {
     private static final int NAMED_MAX = 5;
     private static final int HASH_LONGS = 4;
+    private static final int READERS = 3;
 
     /// The mean size of a range. Each key counts with some overhead, which limits their number.
     private static final int RANGE_BYTES = 512 << 10;
@@ -98,12 +104,7 @@ public final class KeyVerifier {
         });
         ends.sort(Arrays::compareUnsigned);
         ends.add(UNBOUNDED);
-        var found = new Sum();
-        var first = UNBOUNDED;
-        for (var end : ends) {
-            served.forEach(first, end, revision, held -> found.add(of(held)));
-            first = end;
-        }
+        var found = read(ends);
         return found.sameAs(wanted)
                 ? new Comparison(found.keys, Optional.empty(), "")
                 : new Comparison(
@@ -112,6 +113,36 @@ public final class KeyVerifier {
                                 "keys differ (%d in the cluster, %d in the backup)"
                                         .formatted(found.keys, wanted.keys)),
                         differing());
+    }
+
+    /// Reads a few ranges at a time, so that etcd and this process do not wait for each other.
+    private Sum read(List<byte[]> ends) throws IOException, InterruptedException, EtcdException {
+        var readers = Executors.newFixedThreadPool(READERS);
+        try {
+            var ranges = new ArrayList<Future<Sum>>();
+            for (int i = 0; i < ends.size(); i++) {
+                var first = i == 0 ? UNBOUNDED : ends.get(i - 1);
+                var end = ends.get(i);
+                ranges.add(
+                        readers.submit(() -> {
+                            var sum = new Sum();
+                            served.forEach(first, end, revision, held -> sum.add(of(held)));
+                            return sum;
+                        }));
+            }
+            var found = new Sum();
+            for (var range : ranges) {
+                found.add(range.get());
+            }
+            return found;
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof EtcdException unanswered) {
+                throw unanswered;
+            }
+            throw ThreadFailure.of(failed);
+        } finally {
+            readers.shutdownNow();
+        }
     }
 
     private static BackupKey of(Entry held) {
@@ -172,6 +203,11 @@ public final class KeyVerifier {
             for (int i = 0; i < HASH_LONGS; i++) {
                 parts[i] += hash.get(i);
             }
+        }
+
+        void add(Sum other) {
+            keys += other.keys;
+            Arrays.setAll(parts, i -> parts[i] + other.parts[i]);
         }
 
         boolean sameAs(Sum other) {

@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /// Tests that every difference between a restored cluster and the backup is detected.
@@ -32,7 +33,7 @@ class KeyVerifierTest {
 
     @TempDir private Path root;
     private final List<Entry> served = new ArrayList<>();
-    private final List<Integer> ranges = new ArrayList<>();
+    private final List<Integer> ranges = new CopyOnWriteArrayList<>();
     private SnapshotFile base;
     private BackupKeys kept;
 
