@@ -33,10 +33,10 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     private static final Map<String, PhaseRate> DEFAULTS =
             Map.of(
                     FETCH, PhaseRate.guess(0.2, 100 * MEGABYTE),
-                    REBUILD, PhaseRate.guess(0.5, 100 * MEGABYTE),
-                    INSTALL, PhaseRate.guess(0.5, 150 * MEGABYTE),
-                    START, PhaseRate.guess(3, 50 * MEGABYTE),
-                    VERIFY, PhaseRate.guess(0.5, 300 * MEGABYTE));
+                    REBUILD, PhaseRate.guess(0.5, 200 * MEGABYTE),
+                    INSTALL, PhaseRate.guess(0.5, 250 * MEGABYTE),
+                    START, PhaseRate.guess(3, 250 * MEGABYTE),
+                    VERIFY, PhaseRate.guess(0.5, 600 * MEGABYTE));
 
     /// The expected duration of a restore.
     ///
