@@ -29,6 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -125,7 +126,18 @@ class KubeRestoreIT {
                         .expect(3);
         assertThat(withoutKey.out())
                 .contains("Created 8 objects", "Cannot restore secrets/db: encrypted with aescbc");
-        var rerun = restore("-n", "shop", "--yes").expect(0);
+        CommandRun rerun;
+        try (var watcher = directory.getFileSystem().newWatchService()) {
+            var created =
+                    quorate.stateRoot()
+                            .resolve("clusters/prod/scratch")
+                            .register(watcher, StandardWatchEventKinds.ENTRY_CREATE);
+            rerun = restore("-n", "shop", "--yes").expect(0);
+            assertThat(created.pollEvents())
+                    .as("the link that each download of a snapshot creates")
+                    .filteredOn(event -> String.valueOf(event.context()).endsWith(".db.1"))
+                    .hasSize(1);
+        }
         assertThat(rerun.out()).contains("Created 1 object; 8 already existed");
         assertThat(rerun.toString()).doesNotContain(PASSWORD);
         assertThat(quorate.succeed("cluster", "history", "prod", "-o", "wide").out())

@@ -1,5 +1,6 @@
 package dev.quorate.restore.verify;
 
+import dev.quorate.ThreadFailure;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.etcd.EtcdException;
@@ -13,7 +14,12 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
 /// Reads every key from a restored cluster and compares its value, revisions, version and lease
@@ -21,9 +27,23 @@ import java.util.function.Consumer;
 ///
 /// The two sides are ordered differently, so it compares sums of per-key hashes. Only on a mismatch
 /// does it check individual keys, to name a few.
+///
+/// A random sample of the backup's keys divides the key space into ranges of about one page, which
+/// keeps the time linear. The ranges are contiguous and unbounded at both ends, so they include any
+/// key that is not in the backup.
 public final class KeyVerifier {
     private static final int NAMED_MAX = 5;
     private static final int HASH_LONGS = 4;
+    private static final int READERS = 3;
+
+    /// The mean size of a range. Each key counts with some overhead, which limits their number.
+    private static final int RANGE_BYTES = 512 << 10;
+
+    private static final int KEY_OVERHEAD_BYTES = 512;
+    private static final byte[] UNBOUNDED = {};
+
+    /// As the end of a range, etcd reads this key as "no limit".
+    private static final byte[] LOWEST = {0};
 
     private final BackupKeys backupKeys;
     private final Served served;
@@ -33,7 +53,7 @@ public final class KeyVerifier {
     interface Served {
         Optional<Entry> find(byte[] key) throws EtcdException, InterruptedException;
 
-        void forEach(long revision, Consumer<Entry> consumer)
+        void forEach(byte[] first, byte[] end, long revision, Consumer<Entry> consumer)
                 throws EtcdException, InterruptedException;
     }
 
@@ -55,9 +75,9 @@ public final class KeyVerifier {
                     }
 
                     @Override
-                    public void forEach(long at, Consumer<Entry> consumer)
+                    public void forEach(byte[] first, byte[] end, long at, Consumer<Entry> consumer)
                             throws EtcdException, InterruptedException {
-                        served.forEach(at, consumer);
+                        served.forEach(first, end, at, consumer);
                     }
                 },
                 revision);
@@ -72,9 +92,19 @@ public final class KeyVerifier {
 
     public Comparison compare() throws IOException, InterruptedException, EtcdException {
         var wanted = new Sum();
-        backupKeys.forEach(wanted::add);
-        var found = new Sum();
-        served.forEach(revision, held -> found.add(of(held)));
+        var ends = new ArrayList<byte[]>();
+        var random = new SplittableRandom(revision);
+        backupKeys.forEach(key -> {
+            wanted.add(key);
+            if (random.nextInt(RANGE_BYTES)
+                            < KEY_OVERHEAD_BYTES + key.key().length + key.value().length
+                    && !Arrays.equals(key.key(), LOWEST)) {
+                ends.add(key.key());
+            }
+        });
+        ends.sort(Arrays::compareUnsigned);
+        ends.add(UNBOUNDED);
+        var found = read(ends);
         return found.sameAs(wanted)
                 ? new Comparison(found.keys, Optional.empty(), "")
                 : new Comparison(
@@ -83,6 +113,36 @@ public final class KeyVerifier {
                                 "keys differ (%d in the cluster, %d in the backup)"
                                         .formatted(found.keys, wanted.keys)),
                         differing());
+    }
+
+    /// Reads a few ranges at a time, so that etcd and this process do not wait for each other.
+    private Sum read(List<byte[]> ends) throws IOException, InterruptedException, EtcdException {
+        var readers = Executors.newFixedThreadPool(READERS);
+        try {
+            var ranges = new ArrayList<Future<Sum>>();
+            for (int i = 0; i < ends.size(); i++) {
+                var first = i == 0 ? UNBOUNDED : ends.get(i - 1);
+                var end = ends.get(i);
+                ranges.add(
+                        readers.submit(() -> {
+                            var sum = new Sum();
+                            served.forEach(first, end, revision, held -> sum.add(of(held)));
+                            return sum;
+                        }));
+            }
+            var found = new Sum();
+            for (var range : ranges) {
+                found.add(range.get());
+            }
+            return found;
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof EtcdException unanswered) {
+                throw unanswered;
+            }
+            throw ThreadFailure.of(failed);
+        } finally {
+            readers.shutdownNow();
+        }
     }
 
     private static BackupKey of(Entry held) {
@@ -143,6 +203,11 @@ public final class KeyVerifier {
             for (int i = 0; i < HASH_LONGS; i++) {
                 parts[i] += hash.get(i);
             }
+        }
+
+        void add(Sum other) {
+            keys += other.keys;
+            Arrays.setAll(parts, i -> parts[i] + other.parts[i]);
         }
 
         boolean sameAs(Sum other) {
