@@ -1,6 +1,7 @@
 package dev.quorate.restore;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -22,6 +23,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -132,6 +134,18 @@ public final class SnapshotSource implements DataSource, Closeable {
     /// Returns the result of [#verify], or empty if it has not run.
     public Optional<RestoreVerification> verification() {
         return verification;
+    }
+
+    /// Returns the file, if this process has built it and every member has reported its revision
+    /// and HashKV.
+    ///
+    /// @param started when the first of these members was about to start
+    public Optional<Installed> installed(Instant started) {
+        return verification
+                .filter(found -> found.hashed().size() == found.voters())
+                .flatMap(found ->
+                        rebuilt.map(built ->
+                                new Installed(file, built.report(), found.hashed(), started)));
     }
 
     private SnapshotReport read() throws IOException, InterruptedException {

@@ -98,7 +98,7 @@ public record EncryptionFixture(
                                 backup));
     }
 
-    String recipient(Path of) throws Exception {
+    public String recipient(Path of) throws Exception {
         return shell("age-keygen -y '%s'".formatted(of)).strip();
     }
 }

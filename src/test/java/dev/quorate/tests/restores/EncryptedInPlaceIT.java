@@ -19,6 +19,29 @@ class EncryptedInPlaceIT {
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();
 
     @Test
+    void savesStateAgainForNewRecipients(@TempDir Path directory) throws Exception {
+        var keys = EncryptionFixture.in(directory);
+        quorate.succeed(
+                "cluster", "create", "-f", keys.writeSpec(quorate.stateRoot(), 1, "").toString());
+        quorate.succeed("backup", "now", "-c", "dev");
+        var restore =
+                ("restore run -c dev --latest --in-place --confirm dev --identity "
+                                + keys.identity())
+                        .split(" ");
+        assertThat(quorate.succeed(restore).err()).contains("can be restored from backup");
+
+        var spec = quorate.cluster("dev", "3.6.16").directory().resolve("cluster.yaml");
+        Files.writeString(
+                spec,
+                Files.readString(spec)
+                        .replace(
+                                keys.recipient(keys.identity()),
+                                keys.recipient(keys.unrelatedIdentity())));
+
+        assertThat(quorate.succeed(restore).err()).contains("Saved the current state");
+    }
+
+    @Test
     void needsIdentityAndStoreOnlyToRecoverFromBackups(@TempDir Path directory) throws Exception {
         var keys = EncryptionFixture.in(directory);
         quorate.succeed(

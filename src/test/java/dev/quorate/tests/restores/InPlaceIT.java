@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.app.status.DataComparison;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -25,7 +26,9 @@ import tools.jackson.databind.json.JsonMapper;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
@@ -55,6 +58,7 @@ class InPlaceIT {
         var first = endpoints.getFirst();
         long good = put(cluster, first, "config", "good");
         quorate.succeed("backup", "now", "-c", "dev");
+        var outdated = backups("id");
         put(cluster, first, "config", "bad");
         var restore = "restore run -c dev --in-place --to-revision " + good;
         quorate.run(words("restore undo -c dev")).expectRefusal(6, "never been restored in place");
@@ -76,7 +80,9 @@ class InPlaceIT {
             assertThat(cluster.endpoints()).isEqualTo(endpoints);
             assertThat(get(cluster, first, "config")).isEqualTo("good");
             assertCompacted(watcher);
-            assertThat(held()).containsExactly(restored.path("savedBackup").asString());
+            assertThat(held())
+                    .containsExactly(restored.path("savedBackup").asString())
+                    .doesNotContainAnyElementsOf(outdated);
             assertThat(
                             quorate.succeed(words("restore plan -c dev --latest -o json"))
                                     .json()
@@ -109,6 +115,121 @@ class InPlaceIT {
                 .endsWith("dev-" + 3 * members);
         assertThat(quorate.memberProcesses()).hasSize(members);
         assertThat(cluster.directory().resolve("scratch")).isEmptyDirectory();
+    }
+
+    @Test
+    void takesNoSnapshotOfArchivedStateOrOfRestoredData() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        var first = cluster.endpoints().getFirst();
+        quorate.succeed(words("backup schedule pause snapshot -c dev --reason test"));
+        daemon();
+        var base = backups("id").getLast();
+        long good = put(cluster, first, "config", "good");
+        awaitArchived(good);
+        put(cluster, first, "config", "bad");
+
+        var restore = "restore run -c dev --in-place --confirm dev -o json --to-revision ";
+        var restored = quorate.succeed(words(restore + good)).json();
+
+        assertThat(held()).containsExactly(base);
+        assertThat(restored.path("savedBackup").asString()).isEqualTo(base);
+        long later = put(cluster, first, "config", "later");
+        awaitArchived(later);
+        assertThat(backups("sourceMember")).containsExactly("dev-1", "in-place restore");
+        assertThat(
+                        quorate.succeed(
+                                        words(
+                                                "backup show -c dev -o json "
+                                                        + backups("id").getLast()))
+                                .json()
+                                .at("/verification/level")
+                                .asString())
+                .isEqualTo("hashkv");
+
+        cluster.deleteQuarantinedData();
+        quorate.succeed(words("restore undo -c dev --confirm dev"));
+        assertThat(get(cluster, first, "config")).isEqualTo("bad");
+        quorate.succeed(words(restore + later));
+        assertThat(get(cluster, first, "config")).isEqualTo("later");
+        assertThat(backups("sourceMember"))
+                .containsOnlyOnce("dev-1")
+                .filteredOn("in-place restore"::equals)
+                .hasSize(3);
+        assertThat(backups("id")).hasSize(4);
+        put(cluster, first, "config", "last");
+        assertThat(quorate.succeed(words("backup now -c dev -o json")).json().path("suspicions"))
+                .isEmpty();
+        quorate.succeed(words("backup verify -c dev --all"));
+    }
+
+    @Test
+    @Tag("full")
+    void datesStoredFileBetweenOldAndNewMembers() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        quorate.succeed(words(restoreOfSnapshotFile(cluster)));
+
+        var steps = state().journal().operations().getLast().entries();
+        var started =
+                steps.stream()
+                        .filter(entry -> entry.step().orElse(null) instanceof PlanStep.StartMember)
+                        .findFirst();
+        var stopped =
+                steps.stream()
+                        .filter(entry -> entry.step().orElse(null) instanceof PlanStep.StopMember)
+                        .toList()
+                        .getLast();
+        assertThat(Instant.parse(backups("takenAt").getLast()))
+                .isBetween(stopped.at(), started.orElseThrow().at());
+    }
+
+    @Test
+    @Tag("full")
+    void savesStateUnlessIntactBackupsHaveAllOfIt() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        var first = cluster.endpoints().getFirst();
+        var restore = restoreOfSnapshotFile(cluster) + " -o json";
+        quorate.succeed(words("backup schedule pause snapshot -c dev --reason test"));
+        assertThat(savesState(restore)).as("no backup").isTrue();
+        assertThat(savesState(restore)).as("no change").isFalse();
+
+        cluster.etcdctl(first, "role", "add", "reader");
+        assertThat(savesState(restore)).as("new role").isTrue();
+
+        corruptNewest("snapshots", "data.zst");
+        assertThat(savesState(restore)).as("corrupt snapshot").isTrue();
+
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        awaitArchived(put(cluster, first, "config", "archived"));
+        daemon.kill();
+        put(cluster, first, "config", "not archived");
+        assertThat(savesState(restore)).as("archive behind").isTrue();
+
+        daemon = quorate.start("daemon", "run", "--listen", "off");
+        awaitArchived(put(cluster, first, "config", UUID.randomUUID().toString()));
+        daemon.kill();
+        corruptNewest("log", "");
+        assertThat(savesState(restore)).as("corrupt segment").isTrue();
+    }
+
+    private boolean savesState(String restore) {
+        var before = backups("id");
+        var saved = quorate.succeed(words(restore)).json().path("savedBackup").asString();
+        assertThat(held()).contains(saved);
+        return !before.contains(saved);
+    }
+
+    /// Flips a bit before the footer of a segment, so that the object is still listed.
+    private void corruptNewest(String folder, String suffix) throws Exception {
+        try (var files = Files.walk(quorate.stateRoot().resolve("store/dev/" + folder))) {
+            var file =
+                    files.filter(path ->
+                                    Files.isRegularFile(path) && path.toString().endsWith(suffix))
+                            .max(Comparator.comparingLong(path -> path.toFile().lastModified()))
+                            .orElseThrow();
+            var bytes = Files.readAllBytes(file);
+            bytes[bytes.length / 4] ^= 1;
+            Files.write(file, bytes);
+        }
     }
 
     @Test
@@ -394,6 +515,15 @@ class InPlaceIT {
 
     private StoredClusterState state() throws Exception {
         return ManagerState.open(quorate.stateRoot()).cluster("dev").orElseThrow();
+    }
+
+    private List<String> backups(String field) {
+        return quorate.succeed(words("backup list -c dev -o json"))
+                .json()
+                .path("items")
+                .valueStream()
+                .map(backup -> backup.path(field).asString())
+                .toList();
     }
 
     private List<String> held() {

@@ -430,14 +430,15 @@ final class ResumePointResolver {
 
     /// Compares hashes, because a rolled-back cluster may have passed the snapshot's revision
     /// again. Hashes are comparable only with equal compact revisions, and at the compact revision
-    /// itself some members report a different hash (etcd 3.5.5).
+    /// itself a difference means nothing, because some members report another hash (etcd 3.5.5).
     private static Relation compare(Manifest base, MemberHash sample) {
         long compacted = Math.max(0, base.compactRevision());
-        if (Math.max(0, sample.compactRevision()) != compacted || compacted == base.revision()) {
+        if (Math.max(0, sample.compactRevision()) != compacted) {
             return Relation.UNKNOWN;
         }
-        return Integer.toUnsignedLong(sample.hash()) == base.hashKv()
-                ? Relation.CONTINUED
-                : Relation.ROLLED_BACK;
+        if (Integer.toUnsignedLong(sample.hash()) == base.hashKv()) {
+            return Relation.CONTINUED;
+        }
+        return compacted == base.revision() ? Relation.UNKNOWN : Relation.ROLLED_BACK;
     }
 }

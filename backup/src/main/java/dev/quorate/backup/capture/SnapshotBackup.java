@@ -20,9 +20,11 @@ import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Escrow;
+import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.status.ArchiveEnd;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -38,6 +40,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -49,6 +52,7 @@ import java.nio.file.Path;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -69,6 +73,7 @@ public final class SnapshotBackup {
     private final String toolVersion;
     private final InstantSource clock;
     private final TransferListener listener;
+    private Optional<Installed> installed = Optional.empty();
 
     public SnapshotBackup(
             Cluster cluster,
@@ -94,6 +99,21 @@ public final class SnapshotBackup {
             Optional<VerificationRecord> verification,
             List<String> warnings,
             Optional<OperatorException> corruptSource) {}
+
+    /// The verified file that the members of a new lineage were restored from.
+    ///
+    /// @param members those that reported the file's revision and HashKV
+    /// @param started a time before any of them accepted a write
+    public record Installed(
+            Path file, SnapshotReport report, List<MemberId> members, Instant started) {}
+
+    /// Stores this file instead of a member's snapshot, if its lineage has no backup yet.
+    public SnapshotBackup preferring(Optional<Installed> file) {
+        // The next snapshot of an external cluster is compared with the end of this one. A restored
+        // file has neither a write at its revision nor the Raft index of the new members.
+        installed = file.filter(_ -> !cluster.isExternal());
+        return this;
+    }
 
     /// @param lock the lock of the role `BACKUP`
     /// @param store the store address, for the record of the latest backup
@@ -170,6 +190,10 @@ public final class SnapshotBackup {
                     SnapshotEnd.file(cluster.state())
                             .readIfValid()
                             .filter(before -> before.lineage().equals(lineage.text()));
+            if (installed.isPresent() && known.earlier().isEmpty()) {
+                var version = candidates.getFirst().answered().orElseThrow().version();
+                return storeInstalled(version, context, store, begun, warnings);
+            }
             var stored =
                     download.to(
                             file,
@@ -341,6 +365,46 @@ public final class SnapshotBackup {
 
     private static long databaseBytes(ClusterView view) {
         return view.answers().stream().mapToLong(Answered::dbSize).max().orElse(0);
+    }
+
+    /// The upload compares the file with the checksum in its report, so it is not verified again.
+    private Result storeInstalled(
+            String etcdVersion,
+            UploadContext context,
+            StoreAddress store,
+            Instant begun,
+            List<String> warnings)
+            throws IOException, InterruptedException {
+        var source = installed.orElseThrow();
+        var report = source.report();
+        var draft =
+                new Draft(
+                        context.clusterUid(),
+                        context.lineage(),
+                        context.clusterId(),
+                        etcdVersion,
+                        new Manifest.Source("in-place restore", MemberId.NONE, report.revision()),
+                        report.revision(),
+                        toolVersion,
+                        source.started().truncatedTo(ChronoUnit.MILLIS),
+                        context.recipients(),
+                        () -> new Checked(report, List.of()));
+        var signer = context.signer();
+        var upload = new Context(context.lock()::check, clock, listener);
+        var manifest = repository.publish(source.file(), draft, signer, upload);
+        var evidence =
+                new Sampled(source.members(), report.revision(), report.compactRevision(), begun);
+        var verification = recordVerification(manifest, Optional.of(evidence), signer);
+        var took = Duration.between(begun, clock.instant());
+        LatestBackup.write(
+                cluster.state(),
+                manifest,
+                verification,
+                took,
+                store,
+                repository.location(manifest));
+        recordHistory(manifest, source.file(), signer.verifyingKey()).ifPresent(warnings::add);
+        return new Result(manifest, verification, warnings, Optional.empty());
     }
 
     /// Returns the locally recorded archive revision, which can be higher than the store shows.

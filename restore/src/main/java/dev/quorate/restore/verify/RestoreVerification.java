@@ -1,5 +1,9 @@
 package dev.quorate.restore.verify;
 
+import dev.quorate.manager.spec.value.MemberId;
+
+import java.util.List;
+
 /// The verified state of a restored cluster.
 ///
 /// @param revision the revision at which the members were compared: the first one served, or a
@@ -10,6 +14,7 @@ package dev.quorate.restore.verify;
 /// @param clusterId equal on all members and different from the source's
 /// @param matchesSnapshot whether the members were compared with the snapshot file; after a
 ///   compaction they can be compared only with each other
+/// @param hashed the members that reported the snapshot file's HashKV at its revision
 public record RestoreVerification(
         long revision,
         long compactRevision,
@@ -17,4 +22,5 @@ public record RestoreVerification(
         long keys,
         long clusterId,
         int voters,
-        boolean matchesSnapshot) {}
+        boolean matchesSnapshot,
+        List<MemberId> hashed) {}

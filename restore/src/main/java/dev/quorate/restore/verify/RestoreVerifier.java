@@ -107,7 +107,11 @@ public record RestoreVerifier(
                     keys,
                     clusterId,
                     members.size(),
-                    true);
+                    true,
+                    samples.stream()
+                            .filter(sample -> sample.revision() == file().revision())
+                            .map(MemberHash::member)
+                            .toList());
         } catch (EtcdException unanswered) {
             if (unanswered.kind() == EtcdException.Kind.DENIED) {
                 throw AccessDenied.of(
@@ -193,7 +197,8 @@ public record RestoreVerifier(
                 keys(cluster, members, first.revision()),
                 clusterId,
                 members.size(),
-                false);
+                false,
+                List.of());
     }
 
     /// Skips the compaction revision, at which some versions return no hash or a different one.

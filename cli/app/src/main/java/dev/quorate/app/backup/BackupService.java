@@ -63,6 +63,16 @@ public record BackupService(InstantSource clock, BackupScope scope) {
     /// @param lockTimeout how long to wait for another backup operation
     public Created create(Caller caller, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
+        return create(caller, lockTimeout, progress, Optional.empty());
+    }
+
+    /// @param installed the file to store as the first backup of a restored cluster
+    public Created create(
+            Caller caller,
+            Duration lockTimeout,
+            ProgressListener progress,
+            Optional<SnapshotBackup.Installed> installed)
+            throws IOException, InterruptedException {
         var cluster = scope.cluster().orElseThrow();
         AppContext.requireNotDestroyed(cluster);
         warnOfPlaintextUpload(scope, progress);
@@ -80,6 +90,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
                                     BuildVersion.read(),
                                     clock,
                                     transfer)
+                            .preferring(installed)
                             .run(lock, scope.address());
             var signature = new SignatureStatus.Signed(scope.trustedKey().orElseThrow());
             var backup = new Backup(captured.manifest(), signature, captured.verification(), false);

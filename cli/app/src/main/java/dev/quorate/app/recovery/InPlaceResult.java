@@ -10,7 +10,8 @@ import java.util.Optional;
 /// @param verifiedMembers the members that responded to this machine, and so were compared
 /// @param keys empty if no member was compared, because a resumed restore has no snapshot
 /// @param matchesSource false if a client compacted the cluster before it could be compared
-/// @param savedBackup the backup of the state before the restore
+/// @param savedBackup the held backup that, with any archived changes after it, has the state
+///   before the restore
 /// @param outageSeconds from stopping the first old member until all new ones were healthy; empty
 ///   if the outage may have begun earlier
 public record InPlaceResult(

@@ -9,15 +9,18 @@ import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.InPlacePlanner.Work;
 import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
@@ -27,13 +30,17 @@ import dev.quorate.restore.verify.RestoreVerification;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Carries out a confirmed [InPlacePlan], with a backup before and after it.
+/// Carries out a confirmed [InPlacePlan], and backs up the states before and after it.
 record InPlaceRun(InPlaceCluster cluster) {
+    private static final String HOLD_REASON = "the state before an in-place restore";
+
     /// Compares the sources of an undo or a quorum recovery again.
     interface Replanner {
         InPlacePlan plan(Work confirmed) throws IOException, InterruptedException;
@@ -108,7 +115,7 @@ record InPlaceRun(InPlaceCluster cluster) {
                         }
                         var saved =
                                 served && QuorumStarter.hasQuorum(view)
-                                        ? save()
+                                        ? save(view)
                                         : Optional.<String>empty();
                         if (cluster.spec() instanceof ManagedSpec spec) {
                             Restorer.keepAccess(
@@ -145,7 +152,11 @@ record InPlaceRun(InPlaceCluster cluster) {
                             .formatted(members.size(), last.placements().size()));
         }
         // Without a backup in the new lineage, --latest would mean the data that was just replaced.
-        var _ = withBackups("cannot back up the restored cluster", this::backUp);
+        var installed = started(last.at()).flatMap(source::installed);
+        var _ =
+                withBackups(
+                        "cannot back up the restored cluster",
+                        backups -> backUp(backups, installed));
         var view = cluster.observe();
         dropLostHosts(view);
         try {
@@ -195,24 +206,70 @@ record InPlaceRun(InPlaceCluster cluster) {
         }
     }
 
+    /// Returns when the first restored member was about to start. The old members had stopped by
+    /// then, so a backup with this time is later than all of their writes.
+    private Optional<Instant> started(Instant begun) throws IOException {
+        return cluster.handle().state().journal().operations().stream()
+                .flatMap(operation -> operation.entries().stream())
+                .filter(entry -> entry.step().orElse(null) instanceof PlanStep.StartMember)
+                .map(JournalEntry::at)
+                .filter(begun::isBefore)
+                .min(Comparator.naturalOrder());
+    }
+
     /// Quorate never releases this hold, because the backup has writes that the restore discards.
-    private Optional<String> save() throws IOException, InterruptedException {
+    private Optional<String> save(ClusterView view) throws IOException, InterruptedException {
+        var progress = cluster.progress();
         return withBackups(
                 "cannot save the current state, so an undo depends on the quarantined data",
                 backups -> {
-                    var id = backUp(backups);
-                    backups.hold(id, "the state before an in-place restore");
-                    cluster.progress()
-                            .note(
-                                    "Saved the current state as backup %s, which is held until you release it"
-                                            .formatted(id));
+                    var archived =
+                            RecoverySources.attempt(
+                                    () -> holdArchived(backups, view),
+                                    _ -> Optional.<String>empty());
+                    if (archived.isPresent()) {
+                        return archived.get();
+                    }
+                    var id = backUp(backups, Optional.empty());
+                    backups.hold(id, HOLD_REASON);
+                    progress.note(
+                            "Saved the current state as backup %s, which is held until you release it"
+                                    .formatted(id));
                     return id;
                 });
     }
 
-    private String backUp(BackupService backups) throws IOException, InterruptedException {
+    private Optional<String> holdArchived(BackupService backups, ClusterView view)
+            throws IOException, InterruptedException {
+        var chain =
+                new ArchivedState(
+                                cluster.handle(),
+                                backups.scope(),
+                                backups.clock(),
+                                cluster.progress())
+                        .find(view);
+        if (chain.isEmpty()) {
+            return Optional.empty();
+        }
+        var id = chain.get().base().id().toString();
+        if (!chain.get().base().held()) {
+            backups.hold(id, HOLD_REASON);
+        }
+        cluster.progress()
+                .note(
+                        "The current state (revision %d) can be restored from backup %s, which is held until you release it"
+                                .formatted(chain.get().revision(), id));
+        return Optional.of(id);
+    }
+
+    private String backUp(BackupService backups, Optional<Installed> installed)
+            throws IOException, InterruptedException {
         var options = cluster.options();
-        return backups.create(options.caller(), options.timeouts().operation(), cluster.progress())
+        return backups.create(
+                        options.caller(),
+                        options.timeouts().operation(),
+                        cluster.progress(),
+                        installed)
                 .backup()
                 .id();
     }

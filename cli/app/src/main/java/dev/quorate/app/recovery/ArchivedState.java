@@ -1,0 +1,125 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.Deadline;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.backup.capture.SourceSelector;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.segment.EncryptionHeader;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.ArchiverStatus;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestoreChain;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// Finds the current state of a cluster in its backups, where another snapshot would add nothing.
+record ArchivedState(
+        Cluster cluster, BackupScope scope, InstantSource clock, ProgressListener progress) {
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
+    /// Twice the default flush interval. The archive of a busy cluster is always slightly behind.
+    private static final Duration ARCHIVE_WAIT = Duration.ofSeconds(10);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /// Returns the newest backup of the lineage and the segments that lead from it to the current
+    /// revision, if all are intact and have the current users, roles and recipients. No older
+    /// backup qualifies, because retention keeps only the segments after the newest one for good.
+    Optional<RestoreChain> find(ClusterView view) throws IOException, InterruptedException {
+        var endpoint = SourceSelector.order(view, cluster.name()).getFirst().endpoint();
+        try (var etcd = new GrpcWatchClient(cluster.credentials())) {
+            var now = etcd.revision(endpoint, CALL_TIMEOUT);
+            return find(
+                    scope.repository()
+                            .lineages(scope.requireTrust())
+                            .current(LineageId.of(now.clusterId(), cluster.record().incarnation())),
+                    now.revision(),
+                    etcd.auth(endpoint, CALL_TIMEOUT));
+        } catch (EtcdException unanswered) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<RestoreChain> find(LineageId lineage, long revision, AuthState auth)
+            throws IOException, InterruptedException {
+        var catalog = scope.catalog();
+        var users = new Manifest.Auth(auth.enabled(), auth.revision());
+        var base =
+                catalog.backups().stream()
+                        .filter(backup -> backup.lineage().equals(lineage))
+                        .max(Comparator.comparing(Backup::id))
+                        .filter(backup -> backup.selectable(scope.requireTrust()))
+                        .filter(backup -> backup.manifest().auth().equals(users))
+                        .filter(backup -> backup.manifest().revision() <= revision);
+        // Only an archiver notices that an owner has replaced the history of an external cluster.
+        if (base.isEmpty() || (cluster.isExternal() && !streaming(lineage))) {
+            return Optional.empty();
+        }
+        if (base.get().manifest().revision() < revision) {
+            Deadline.after(ARCHIVE_WAIT)
+                    .await(POLL_INTERVAL, () -> !streaming(lineage) || archived(lineage, revision));
+        }
+        var chain =
+                new RestorableCatalog(catalog, scope.log().catalog(), scope.trustedKey())
+                        .from(base.get(), revision);
+        return chain.isPresent() && usable(chain.get()) ? chain : Optional.empty();
+    }
+
+    private boolean streaming(LineageId lineage) throws IOException {
+        return ArchiverHeartbeat.read(cluster.state())
+                .filter(last -> last.running(clock.instant()) && last.problem().isEmpty())
+                .filter(last -> last.state().equals(ArchiverStatus.State.STREAMING.text()))
+                .filter(last -> last.lineage().equals(lineage.text()))
+                .isPresent();
+    }
+
+    private boolean archived(LineageId lineage, long revision) throws IOException {
+        return ArchiveWatermark.read(cluster.state())
+                .filter(mark -> mark.lineageId().equals(lineage) && mark.revision() >= revision)
+                .isPresent();
+    }
+
+    /// Reads every object, even if the restore has just used this backup. The restore may have read
+    /// another store.
+    private boolean usable(RestoreChain chain) throws IOException, InterruptedException {
+        var base = chain.base().manifest();
+        if (!current(base.encryption().map(Manifest.Encryption::recipients))) {
+            return false;
+        }
+        var scratch = scope.scratch();
+        try (var transfer = progress.transfer()) {
+            for (var entry : chain.segments()) {
+                if (!current(entry.segment().encryption().map(EncryptionHeader::recipients))
+                        || scope.log().inspect(entry, scratch).isPresent()) {
+                    return false;
+                }
+            }
+            return scope.repository()
+                    .inspect(base, VerificationLevel.CHECKSUM, scratch, transfer)
+                    .isEmpty();
+        }
+    }
+
+    /// The identity of an earlier recipient may be lost.
+    private boolean current(Optional<List<String>> recipients) throws IOException {
+        var wanted = new AgeRecipients(cluster.spec().backup().recipients()).texts();
+        return Set.copyOf(wanted).equals(Set.copyOf(recipients.orElse(List.of())));
+    }
+}
