@@ -2,6 +2,8 @@ package dev.quorate.certs;
 
 import dev.quorate.OperatorException;
 
+import org.bouncycastle.math.ec.rfc8032.Ed25519;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -9,13 +11,11 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
-import java.security.SecureRandom;
-import java.security.Signature;
 import java.security.interfaces.EdECPrivateKey;
-import java.security.spec.NamedParameterSpec;
 import java.util.List;
 
-/// The Ed25519 key that signs a cluster's objects in the backup store.
+/// The Ed25519 key that signs a cluster's objects in the backup store. Signatures use Bouncy
+/// Castle, which is several times faster than the JDK.
 public final class SigningKey {
     private final PrivateKey privateKey;
     private final VerifyingKey verifyingKey;
@@ -47,7 +47,9 @@ public final class SigningKey {
                     "contains a key of type %s, not Ed25519".formatted(key.getAlgorithm()),
                     "restore the signing key from a copy of the cluster's pki directory");
         }
-        return new SigningKey(key, verifyingKey(edwards));
+        var point = new byte[Ed25519.PUBLIC_KEY_SIZE];
+        Ed25519.generatePublicKey(seed(key), 0, point, 0);
+        return new SigningKey(key, VerifyingKey.ofPoint(point));
     }
 
     /// Writes the key atomically with mode 0600.
@@ -62,14 +64,9 @@ public final class SigningKey {
 
     /// Returns the 64-byte signature of the content.
     public byte[] sign(byte[] content) {
-        try {
-            var signature = Signature.getInstance("Ed25519");
-            signature.initSign(privateKey);
-            signature.update(content);
-            return signature.sign();
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("cannot sign with the Ed25519 key", e);
-        }
+        var signature = new byte[Ed25519.SIGNATURE_SIZE];
+        Ed25519.sign(seed(privateKey), 0, content, 0, content.length, signature, 0);
+        return signature;
     }
 
     /// Returns this key with further predecessors; see [VerifyingKey].
@@ -86,39 +83,9 @@ public final class SigningKey {
         return "SigningKey[%s, key redacted]".formatted(verifyingKey.fingerprint());
     }
 
-    /// Derives the public key. The JDK has no API for this, but it generates a pair from 32 random
-    /// bytes that become the private key (RFC 8032, 5.1.5), so this method supplies those bytes.
-    private static VerifyingKey verifyingKey(EdECPrivateKey key) {
-        var seed =
-                key.getBytes()
-                        .orElseThrow(
-                                () -> new IllegalStateException("the Ed25519 key has no seed"));
-        try {
-            var generator = KeyPairGenerator.getInstance("Ed25519");
-            generator.initialize(NamedParameterSpec.ED25519, new FixedSeed(seed));
-            return new VerifyingKey(generator.generateKeyPair().getPublic());
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK does not support Ed25519", e);
-        }
-    }
-
-    /// A `SecureRandom` that returns the seed of an existing key.
-    private static final class FixedSeed extends SecureRandom {
-        private static final long serialVersionUID = 1;
-
-        private final byte[] bytes;
-
-        FixedSeed(byte[] bytes) {
-            this.bytes = bytes;
-        }
-
-        @Override
-        public void nextBytes(byte[] target) {
-            if (target.length != bytes.length) {
-                throw new IllegalStateException(
-                        "this JDK requested an unexpected Ed25519 seed length");
-            }
-            System.arraycopy(bytes, 0, target, 0, bytes.length);
-        }
+    private static byte[] seed(PrivateKey key) {
+        return ((EdECPrivateKey) key)
+                .getBytes()
+                .orElseThrow(() -> new IllegalStateException("the Ed25519 key has no seed"));
     }
 }

@@ -2,12 +2,15 @@ package dev.quorate.certs;
 
 import dev.quorate.io.Sha256;
 
+import org.bouncycastle.math.ec.rfc8032.Ed25519;
+import org.bouncycastle.util.Arrays;
+
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PublicKey;
-import java.security.Signature;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -16,6 +19,9 @@ import java.util.stream.Stream;
 /// A key that took over a repository carries the keys that it replaced. Decide trust with
 /// [#accepts], which includes them; `equals` compares only the key itself.
 public final class VerifyingKey {
+    /// The bytes before the curve point in the X.509 encoding (RFC 8410, 4).
+    private static final byte[] X509_PREFIX = HexFormat.of().parseHex("302a300506032b6570032100");
+
     private final PublicKey key;
     private final List<VerifyingKey> predecessors;
 
@@ -26,6 +32,10 @@ public final class VerifyingKey {
     private VerifyingKey(PublicKey key, List<VerifyingKey> predecessors) {
         this.key = key;
         this.predecessors = predecessors;
+    }
+
+    static VerifyingKey ofPoint(byte[] point) {
+        return decode(Arrays.concatenate(X509_PREFIX, point));
     }
 
     /// Returns this key with further predecessors.
@@ -69,14 +79,9 @@ public final class VerifyingKey {
 
     /// Returns true if the signature is valid for the content. A malformed signature returns false.
     public boolean verify(byte[] content, byte[] signature) {
-        try {
-            var verifier = Signature.getInstance("Ed25519");
-            verifier.initVerify(key);
-            verifier.update(content);
-            return verifier.verify(signature);
-        } catch (GeneralSecurityException e) {
-            return false;
-        }
+        return signature.length == Ed25519.SIGNATURE_SIZE
+                && Ed25519.verify(
+                        signature, 0, encoded(), X509_PREFIX.length, content, 0, content.length);
     }
 
     /// Returns the X.509 encoding (SubjectPublicKeyInfo).

@@ -222,6 +222,49 @@ class SharedDaemonsIT {
 
     @Test
     @Tag("full")
+    void takesOverManyClustersWithoutSnapshotsWhileTheFirstOneHangs() throws Exception {
+        var hanging = etcd("hanging", Transport.PLAIN);
+        var healthy = etcd("healthy", Transport.PLAIN);
+        healthy.etcdctl("put", "key", "value");
+        var store = Files.createDirectories(directory.resolve("store"));
+        for (var i = 10; i <= 22; i++) {
+            var endpoint = (i == 10 ? hanging : healthy).urls().getFirst();
+            first.succeed(
+                    "cluster",
+                    "adopt",
+                    "c" + i,
+                    "--endpoints=" + endpoint,
+                    "--store=file://" + store,
+                    "--yes");
+        }
+        first.succeed("backup", "schedule", "pause", "snapshot", "-c", "c11", "--reason", "test");
+        var active = start(first);
+        await("all clusters", this::owners, pids -> !pids.contains(0L));
+
+        active.kill();
+        hanging.member(1).freeze();
+        try {
+            start(second);
+            await(
+                    "the archivers of the other clusters",
+                    () ->
+                            get("/metrics", "")
+                                    .lines()
+                                    .filter(line ->
+                                            line.matches(
+                                                    "quorate_archive_state.*\"streaming\"} 1.*"))
+                                    .count(),
+                    streaming -> streaming == 12);
+        } finally {
+            hanging.member(1).thaw();
+        }
+
+        assertThat(first.succeed("backup", "list", "-c", "c11", "-o", "json").json().path("items"))
+                .hasSize(1);
+    }
+
+    @Test
+    @Tag("full")
     void takesOverFromADaemonThatIsCutOffFromTheState() throws Exception {
         var etcd = etcd("prod", Transport.PLAIN);
         var prod = new AdoptedCluster(first, etcd, directory);

@@ -2,7 +2,6 @@ package dev.quorate.backup.archiver;
 
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
-import dev.quorate.Stopwatch;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.manager.etcd.Endpoint;
@@ -41,9 +40,6 @@ final class ClusterSampler {
     private final ArchiverProgress progress;
     private final InstantSource clock;
 
-    private Deadline authDue = Deadline.EXPIRED;
-    private Stopwatch sinceSample = Stopwatch.start();
-
     ClusterSampler(
             WatchClient changes,
             Etcd etcd,
@@ -65,18 +61,16 @@ final class ClusterSampler {
 
     /// Polls the revision until interrupted.
     void run() throws InterruptedException {
-        repeat(this::pollRevision);
+        repeat(Duration.ZERO, Duration.ZERO, this::pollRevision);
     }
 
     /// Samples HashKV until interrupted. This needs its own thread, because it is slow on a large
     /// database.
     void runForSamples() throws InterruptedException {
-        repeat(_ -> {
-            if (sinceSample.reached(settings.sampleEvery())) {
-                sinceSample = Stopwatch.start();
-                sample(progress.lineage().orElseThrow());
-            }
-        });
+        repeat(
+                settings.sampleEvery(),
+                settings.sampleEvery(),
+                _ -> sample(progress.lineage().orElseThrow()));
     }
 
     /// Takes the pending base snapshot, if any.
@@ -89,28 +83,33 @@ final class ClusterSampler {
     /// thread, because a snapshot would otherwise delay the revision polls that show how current
     /// the archive is.
     void runForUsers() throws InterruptedException {
-        repeat(endpoint -> {
-            if (authDue.expired()) {
-                authDue = Deadline.after(AUTH_EVERY);
-                try {
-                    pendingBase.take();
-                } catch (IOException | OperatorException failed) {
-                    LOG.atDebug().setCause(failed).log("cannot take the pending base snapshot");
-                }
-                auth(endpoint);
-            }
-        });
+        repeat(
+                Duration.ZERO,
+                AUTH_EVERY,
+                endpoint -> {
+                    try {
+                        pendingBase.take();
+                    } catch (IOException | OperatorException failed) {
+                        LOG.atDebug().setCause(failed).log("cannot take the pending base snapshot");
+                    }
+                    auth(endpoint);
+                });
     }
 
     private interface Poll {
         void ask(Endpoint endpoint) throws EtcdException, IOException, InterruptedException;
     }
 
-    private void repeat(Poll poll) throws InterruptedException {
+    /// Sleeps until a poll is due, but at least for the poll interval.
+    private void repeat(Duration first, Duration every, Poll poll) throws InterruptedException {
+        var due = Deadline.after(first);
         while (true) {
-            Deadline.pause(settings.pollEvery());
+            Deadline.pause(
+                    Duration.ofNanos(
+                            Math.max(settings.pollEvery().toNanos(), due.remainingNanos())));
             var endpoint = progress.endpoint();
-            if (endpoint.isPresent()) {
+            if (endpoint.isPresent() && due.expired()) {
+                due = Deadline.after(every);
                 try {
                     poll.ask(endpoint.get());
                 } catch (EtcdException | IOException | OperatorException unanswered) {

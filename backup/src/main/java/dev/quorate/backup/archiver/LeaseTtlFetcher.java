@@ -121,7 +121,8 @@ final class LeaseTtlFetcher {
                 list(connection.endpoint());
                 listDue = Deadline.after(settings.listEvery());
             }
-            var named = pending.poll(listed.isEmpty() ? POLL.toMillis() : 0, TimeUnit.MILLISECONDS);
+            long idle = Math.max(POLL.toNanos(), listDue.remainingNanos());
+            var named = pending.poll(listed.isEmpty() ? idle : 0, TimeUnit.NANOSECONDS);
             if (named != null) {
                 answered.add(query(connection, named));
             } else if (!listed.isEmpty()) {

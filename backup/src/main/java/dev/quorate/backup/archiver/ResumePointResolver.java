@@ -391,8 +391,7 @@ final class ResumePointResolver {
                 setup.requireSameCluster(store.clusterId(), base.lineage());
                 long now = store.revision();
                 if (now >= base.revision()) {
-                    if (!setup.sources().allowsHashKv(members)
-                            || now - base.revision() > setup.settings().catchUpRevisionsMax()
+                    if (now - base.revision() > setup.settings().catchUpRevisionsMax()
                             || !setup.watchClient().readable(endpoint, base.revision(), timeout)) {
                         return Relation.UNKNOWN;
                     }

@@ -17,7 +17,7 @@ import java.time.Duration;
 /// Uploads spooled segments in order, retrying indefinitely.
 final class SegmentUploader {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentUploader.class);
-    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration POLL = Duration.ofMinutes(1);
     private static final Duration BACKOFF_MIN = Duration.ofMillis(500);
     private static final Duration BACKOFF_MAX = Duration.ofSeconds(15);
 

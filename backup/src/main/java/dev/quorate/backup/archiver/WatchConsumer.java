@@ -38,6 +38,9 @@ import java.util.function.BooleanSupplier;
 final class WatchConsumer {
     private static final Duration TICK = Duration.ofMillis(200);
 
+    /// The tick while no segment waits to be finalized. A message ends a tick early.
+    private static final Duration IDLE_TICK = Duration.ofSeconds(1);
+
     /// The initial timeout for a silent watch while the cluster advances. The watch may be dead, or
     /// etcd may still be reading its history, which is slow on a busy machine and restarts with
     /// each new watch. The timeout therefore doubles until a message arrives.
@@ -151,7 +154,7 @@ final class WatchConsumer {
         }
         var begun = clock.instant();
         long before = active.revision();
-        var message = stream.next(TICK);
+        var message = stream.next(active.empty() ? IDLE_TICK : TICK);
         var ended = message.isPresent() ? take(message.get()) : silence();
         if (active.revision() > before || progress.clusterRevision() <= before) {
             stalled = Duration.ZERO;

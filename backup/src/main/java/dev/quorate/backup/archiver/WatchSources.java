@@ -17,8 +17,8 @@ public interface WatchSources {
         return false;
     }
 
-    /// Returns whether HashKV may be requested outside a snapshot. It stalls writes on the member,
-    /// and the only member of an external cluster serves all of its clients.
+    /// Returns whether HashKV may be sampled periodically. It stalls writes on the member, and the
+    /// only member of an external cluster serves all of its clients.
     ///
     /// @param members the result of [#inOrder]
     default boolean allowsHashKv(List<Endpoint> members) {

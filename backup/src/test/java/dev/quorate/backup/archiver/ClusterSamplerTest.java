@@ -2,6 +2,7 @@ package dev.quorate.backup.archiver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Deadline;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
@@ -94,6 +95,47 @@ class ClusterSamplerTest {
                         Thread.currentThread().interrupt();
                     }
                 });
+    }
+
+    @Test
+    @Timeout(60)
+    void noticesRollbackOfIdleCluster(@TempDir Path spool) throws Exception {
+        var polls = new AtomicLong();
+        var changes =
+                (WatchClient)
+                        Proxy.newProxyInstance(
+                                WatchClient.class.getClassLoader(),
+                                new Class<?>[] {WatchClient.class},
+                                (_, _, _) ->
+                                        new StoreRevision(
+                                                7, polls.incrementAndGet() < 100 ? 5 : 4));
+        var progress = new ArchiverProgress(new Spool(new StoredClusterState(spool), "store"));
+        progress.startFrom(new LineageId("00000000000000c1-aa"), 5, 5);
+        progress.connected(FOLLOWER);
+        var sampler =
+                new ClusterSampler(
+                        changes,
+                        ETCD,
+                        List::of,
+                        new AuthChangeSnapshots(
+                                _ -> {
+                                    throw new AssertionError("no auth change");
+                                },
+                                () -> AuthState.UNKNOWN),
+                        () -> {},
+                        ArchiveSettings.DEFAULT.withPolling(
+                                Duration.ofMillis(1), Duration.ofDays(1)),
+                        progress,
+                        InstantSource.system());
+        var thread = begin(sampler::run);
+        try {
+            Deadline.after(Duration.ofSeconds(30)).await(() -> progress.rollback().isPresent());
+
+            assertThat(progress.rollback()).get().asString().contains("at revision 4");
+        } finally {
+            thread.interrupt();
+            thread.join();
+        }
     }
 
     /// A snapshot of a large database takes minutes.

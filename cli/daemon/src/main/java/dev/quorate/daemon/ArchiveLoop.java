@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -35,9 +36,11 @@ import java.util.concurrent.atomic.AtomicReference;
 /// in the spool are uploaded.
 final class ArchiveLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveLoop.class);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
-    private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration IDLE_HEARTBEAT_INTERVAL = Duration.ofSeconds(4);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /// Applies while only the time advances, unless the flush interval is shorter. The RPO of an
+    /// idle cluster then appears no worse than that of a busy one.
+    private static final Duration IDLE_HEARTBEAT_INTERVAL = Duration.ofSeconds(3);
 
     /// Spooled segments survive a restart, so there is no need to wait longer for their upload.
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(25);
@@ -50,7 +53,8 @@ final class ArchiveLoop implements Runnable {
     private final AtomicReference<@Nullable Session> running = new AtomicReference<>();
     private final Backoff retry = Backoff.standard();
     private Stopwatch sinceHeartbeat = Stopwatch.start();
-    private Optional<ArchiverStatus> lastHeartbeat = Optional.empty();
+    private List<Object> lastHeartbeat = List.of();
+    private Duration idleInterval = IDLE_HEARTBEAT_INTERVAL;
     private String lastProblem = "";
     private InheritedProblem inherited = new InheritedProblem("", MonotonicClock.SYSTEM);
 
@@ -117,6 +121,7 @@ final class ArchiveLoop implements Runnable {
             throws IOException, InterruptedException {
         var previous = ArchiverHeartbeat.read(state).filter(_ -> !suspended);
         suspended = false;
+        idleInterval = Collections.min(List.of(IDLE_HEARTBEAT_INTERVAL, flush.flushEvery()));
         try (var session = archiving.open(cluster, flush, listener)) {
             inherited =
                     new InheritedProblem(
@@ -176,9 +181,7 @@ final class ArchiveLoop implements Runnable {
                 gapsScanned = status.gaps().size();
                 archiving.scanRepository(cluster);
             }
-            if (lastHeartbeat.isEmpty() || sinceHeartbeat.reached(HEARTBEAT_INTERVAL)) {
-                heartbeat(status);
-            }
+            heartbeat(status);
             if (awaitStop(POLL_INTERVAL)) {
                 return;
             }
@@ -187,9 +190,19 @@ final class ArchiveLoop implements Runnable {
 
     private void heartbeat(ArchiverStatus status) throws IOException {
 
-        if (!Optional.of(status).equals(lastHeartbeat)
-                || sinceHeartbeat.reached(IDLE_HEARTBEAT_INTERVAL)) {
-            lastHeartbeat = Optional.of(status);
+        var progress =
+                List.<Object>of(
+                        status.state(),
+                        status.lineage(),
+                        status.receivedRevision(),
+                        status.archivedRevision(),
+                        status.clusterRevision(),
+                        status.currentAsOf().isPresent(),
+                        status.spooledSegments(),
+                        status.usersChanged(),
+                        status.problem());
+        if (!progress.equals(lastHeartbeat) || sinceHeartbeat.reached(idleInterval)) {
+            lastHeartbeat = progress;
             sinceHeartbeat = Stopwatch.start();
             archiving.writeHeartbeat(status, inherited.problem(status));
         }

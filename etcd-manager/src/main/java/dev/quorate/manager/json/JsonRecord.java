@@ -33,14 +33,17 @@ public interface JsonRecord<T> {
     /// @throws CorruptException if the file is not valid
     default Optional<T> read() throws IOException {
         try {
-            return bytes().map(json ->
-                    JsonFormat.mapper()
-                            .readerFor(type())
-                            .with(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
-                            .readValue(json));
+            return bytes().map(this::parse);
         } catch (JacksonException invalid) {
             throw new CorruptException(location(), invalid);
         }
+    }
+
+    default T parse(byte[] json) {
+        return JsonFormat.mapper()
+                .readerFor(type())
+                .with(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+                .readValue(json);
     }
 
     /// Reads a record that the operator must repair if it is corrupt.

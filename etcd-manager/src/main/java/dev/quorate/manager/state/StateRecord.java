@@ -4,10 +4,32 @@ import dev.quorate.manager.json.JsonRecord;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// A key in a [StateStore] that holds one record as JSON.
 public record StateRecord<T>(StateStore store, String key, Class<T> type) implements JsonRecord<T> {
+    /// The last content of each location. The daemon reads the same immutable records every few
+    /// seconds. The bytes always come from the store, so a result is never stale.
+    private static final Map<String, Parsed> PARSED = new ConcurrentHashMap<>();
+
+    @SuppressWarnings("ArrayRecordComponent")
+    private record Parsed(byte[] json, Object value) {}
+
+    @Override
+    public T parse(byte[] json) {
+        var location = location();
+        var last = PARSED.get(location);
+        if (last != null && type.isInstance(last.value()) && Arrays.equals(last.json(), json)) {
+            return type.cast(last.value());
+        }
+        var value = JsonRecord.super.parse(json);
+        PARSED.put(location, new Parsed(json, value));
+        return value;
+    }
+
     @Override
     public String location() {
         return store.location(key);
