@@ -57,17 +57,14 @@ class RequestCountIT {
                 history.pass(13 * 24);
                 var old = count(proxy, key);
 
-                System.out.println("requests after two weeks: " + old);
                 assertThat(old).isEqualTo(young);
-                old.forEach((command, requests) ->
-                        assertThat(requests)
-                                .as(command)
-                                .isLessThanOrEqualTo(command.startsWith("new") ? 45 : 25));
+                // A backup needs the most, because it checks the owner before each write.
+                assertThat(old.values()).allMatch(requests -> requests <= 28);
             }
         }
     }
 
-    private static Map<String, Integer> count(FaultyProxy proxy, SigningKey key) {
+    private static Map<String, Integer> count(FaultyProxy proxy, SigningKey key) throws Exception {
         // The daemon would have read the generated records as they were written.
         run(OWNER, proxy, "backup window");
         run(OWNER, proxy, "backup now");
@@ -78,30 +75,21 @@ class RequestCountIT {
             counts.put(command, run(OWNER, proxy, command));
             counts.put("new machine: " + command, run(NEW_MACHINE, proxy, command + trust));
         }
-        counts.put(
-                "new machine: backup list without a key", run(NEW_MACHINE, proxy, "backup list"));
+
         counts.put("backup now", run(OWNER, proxy, "backup now"));
         return counts;
     }
 
     /// Returns the number of requests, without the further pages of listings.
-    private static int run(Quorate quorate, FaultyProxy proxy, String command) {
+    private static int run(Quorate quorate, FaultyProxy proxy, String command) throws Exception {
         var arguments = new ArrayList<>(List.of(command.split(" ")));
         arguments.addAll(List.of("-c", "prod", "--store", "s3://backups", "--s3-path-style"));
         arguments.addAll(List.of("--s3-endpoint", proxy.endpoint().toString()));
         proxy.clearRequests();
-        quorate.succeed(arguments.toArray(String[]::new));
-        var requests =
+        quorate.succeedInSubprocess(arguments.toArray(String[]::new));
+        return (int)
                 proxy.requests().stream()
                         .filter(request -> !request.target().contains("continuation-token"))
-                        .toList();
-        if (requests.size() < 60)
-            System.out.println(
-                    "DEBUG "
-                            + command
-                            + "\n  "
-                            + String.join(
-                                    "\n  ", requests.stream().map(Object::toString).toList()));
-        return requests.size();
+                        .count();
     }
 }

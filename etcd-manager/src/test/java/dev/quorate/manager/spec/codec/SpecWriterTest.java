@@ -135,6 +135,7 @@ class SpecWriterTest {
                             retention:
                               keep: 7
                               window: 14d
+                              hourly: 48
                               daily: 30
                               weekly: 12
                             verification:
