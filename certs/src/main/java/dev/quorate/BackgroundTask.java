@@ -12,7 +12,12 @@ public final class BackgroundTask<T> implements AutoCloseable {
 
     public BackgroundTask(String name, Callable<T> work) {
         task = new FutureTask<>(work);
-        thread = Thread.ofPlatform().name(name).daemon().start(task);
+        // The daemon's workers are virtual threads, because an interrupt ends their socket reads.
+        Thread.Builder builder =
+                Thread.currentThread().isVirtual()
+                        ? Thread.ofVirtual()
+                        : Thread.ofPlatform().daemon();
+        thread = builder.name(name).start(task);
     }
 
     public boolean isDone() {

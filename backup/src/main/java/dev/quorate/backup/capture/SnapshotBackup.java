@@ -139,7 +139,7 @@ public final class SnapshotBackup {
                         .lineages(signer.verifyingKey())
                         .current(LineageId.of(membership.clusterId(), record.incarnation()));
         var scratch = ScratchDirectory.at(cluster.state().scratch());
-        boolean streaming = archiverIsStreaming();
+        boolean streaming = ArchiverHeartbeat.follows(cluster.state(), lineage, clock.instant());
         // Read this first, because the archive keeps advancing during the snapshot.
         var newest = repository.log(signer.verifyingKey()).newest(lineage);
         long archived =

@@ -164,7 +164,9 @@ public final class RecordIndex {
                     >= MISSING_MAX) {
                 var content = encode(records);
                 var signed = Bytes.concat(key.sign(message(content)), content);
-                store.put(layout.index(), ObjectSource.of(signed), PutCondition.ALWAYS);
+                if (content.length <= BYTES_MAX) {
+                    store.put(layout.index(), ObjectSource.of(signed), PutCondition.ALWAYS);
+                }
             }
         } catch (IOException | OperatorException refused) {
             // The next backup tries again.

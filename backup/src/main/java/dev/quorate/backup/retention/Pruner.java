@@ -20,23 +20,32 @@ import dev.quorate.backup.repository.BackupDeleter;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.HashKv;
+import dev.quorate.backup.snapshot.mvcc.RebuildException;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.backup.verify.LogEventSource;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Plans and performs the removal of expired backups and segments.
 ///
@@ -268,42 +277,74 @@ public final class Pruner {
             return corrupt;
         }
         var directory = ScratchDirectory.at(scratch.orElseThrow());
-        var runs = log.catalog().runs();
-        var problems = new HashMap<Object, Optional<String>>();
+        var catalog = log.catalog();
+        var runs = catalog.runs();
+        var intact = new HashSet<LogCatalog.Entry>();
+        var byBase = new HashMap<Manifest, List<Manifest>>();
         for (var snapshot : thinned) {
             before.pass();
             var base = plan.retainedBefore(snapshot);
-            if (!problems.containsKey(base)) {
-                problems.put(
-                        base,
-                        backups.inspect(
-                                        base,
-                                        VerificationLevel.CHECKSUM,
-                                        directory,
-                                        TransferListener.none())
-                                .map(BackupCorruption::text));
-            }
             var segments = Thinning.segments(base, snapshot, runs);
-            for (var entry : segments.orElse(List.of())) {
-                if (!problems.containsKey(entry)) {
-                    problems.put(
-                            entry,
-                            log.inspect(entry, directory)
-                                    .map(problem -> entry.key() + " " + problem));
-                }
+            if (segments.isEmpty()) {
+                corrupt.put(
+                        snapshot, "segments before backup %s are missing".formatted(snapshot.id()));
             }
-            Stream.concat(Stream.of(base), segments.stream().flatMap(List::stream))
-                    .flatMap(object -> problems.getOrDefault(object, Optional.empty()).stream())
-                    .findFirst()
-                    .or(() ->
-                            segments.isPresent()
-                                    ? Optional.empty()
-                                    : Optional.of(
-                                            "segments before backup %s are missing"
-                                                    .formatted(snapshot.id())))
-                    .ifPresent(problem -> corrupt.put(snapshot, problem));
+            for (var entry : segments.orElse(List.of())) {
+                var problem =
+                        intact.contains(entry) ? Optional.empty() : log.inspect(entry, directory);
+                if (problem.isPresent()) {
+                    corrupt.put(snapshot, entry.key() + " " + problem.get());
+                    break;
+                }
+                intact.add(entry);
+            }
+            if (!corrupt.containsKey(snapshot)) {
+                byBase.computeIfAbsent(base, _ -> new ArrayList<>()).add(snapshot);
+            }
+        }
+        for (var group : byBase.entrySet()) {
+            before.pass();
+            var last = Collections.max(group.getValue(), Comparator.comparing(Manifest::revision));
+            replay(group.getKey(), last, catalog, directory)
+                    .ifPresent(problem ->
+                            group.getValue().forEach(snapshot -> corrupt.put(snapshot, problem)));
         }
         return corrupt;
+    }
+
+    /// Returns the problem if the base and the archive do not have the HashKV of the snapshot, as
+    /// after a diverged member was watched. Of an encrypted base, only the checksum can be checked.
+    private Optional<String> replay(
+            Manifest base, Manifest snapshot, LogCatalog catalog, ScratchDirectory directory)
+            throws IOException, InterruptedException {
+        if (base.encryption().isPresent()) {
+            return backups.inspect(
+                            base, VerificationLevel.CHECKSUM, directory, TransferListener.none())
+                    .map(BackupCorruption::text);
+        }
+        var file = directory.newFile();
+        try {
+            directory.requireSpace(base.raw().bytes());
+            backups.stage(base, file, TransferListener.none());
+            try (var opened = SnapshotFile.open(file)) {
+                var found =
+                        Rebuild.from(opened)
+                                .events(new LogEventSource(log, catalog, base.lineage(), directory))
+                                .upTo(snapshot.revision())
+                                .hashKv(0, snapshot.compactRevision());
+                return found instanceof HashKv.Hash hash && !hash.matches((int) snapshot.hashKv())
+                        ? Optional.of(
+                                "backup %s and the archive do not have the HashKV of backup %s"
+                                        .formatted(base.id(), snapshot.id()))
+                        : Optional.empty();
+            }
+        } catch (OperatorException failed) {
+            return Optional.of(failed.problem());
+        } catch (RebuildException failed) {
+            return Optional.of("cannot replay the archive: " + failed.getMessage());
+        } finally {
+            Files.deleteIfExists(file);
+        }
     }
 
     /// Records the revisions to be removed, to distinguish pruning from data loss.

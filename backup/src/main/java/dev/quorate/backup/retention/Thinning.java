@@ -2,6 +2,7 @@ package dev.quorate.backup.retention;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
@@ -33,9 +34,9 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs) {
                                 Comparator.comparing(RetentionCandidate::lineage)
                                         .thenComparing(RetentionPolicy.BY_REVISION))
                         .toList();
-        var base = Optional.<Manifest>empty();
+        var base = Optional.<Backup>empty();
         for (var candidate : retained) {
-            var snapshot = Objects.requireNonNull(backups.get(candidate)).manifest();
+            var snapshot = Objects.requireNonNull(backups.get(candidate));
             if (optional.contains(candidate)) {
                 var from = base.filter(earlier -> earlier.lineage().equals(snapshot.lineage()));
                 var needed =
@@ -57,7 +58,12 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs) {
                         .toList());
     }
 
-    private Optional<String> whyNeeded(Manifest base, Manifest snapshot) {
+    private Optional<String> whyNeeded(Backup earlier, Backup later) {
+        if (!confirmed(earlier) && confirmed(later)) {
+            return Optional.of("verified against the cluster, unlike the snapshot before it");
+        }
+        var base = earlier.manifest();
+        var snapshot = later.manifest();
         // Changes that are archived late carry the time of their arrival, so only the snapshot
         // tells which revision the cluster had at its time.
         if (snapshot.source().archivedRevision().isEmpty()) {
@@ -83,12 +89,18 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs) {
         return Optional.empty();
     }
 
-    /// Returns the segments from one snapshot to a later one, or empty if some are missing.
+    private static boolean confirmed(Backup backup) {
+        return backup.level().atLeast(VerificationLevel.HASHKV);
+    }
+
+    /// Returns the segments from one snapshot to a later one. Returns empty if some are missing, or
+    /// if the later snapshot is the base of a run that reaches further.
     static Optional<List<Entry>> segments(Manifest from, Manifest to, List<Run> runs) {
         return runs.stream()
                 .filter(run -> run.lineage().equals(from.lineage()))
-                .filter(run -> run.continues(from.revision()) && run.continues(to.revision()))
-                .findFirst()
+                .filter(run -> run.continues(to.revision()))
+                .max(Comparator.comparingLong(Run::last).thenComparing(run -> -run.first()))
+                .filter(run -> run.continues(from.revision()))
                 .map(run ->
                         run.segments().stream()
                                 .filter(at ->

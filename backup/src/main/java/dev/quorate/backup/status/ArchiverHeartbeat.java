@@ -122,6 +122,16 @@ public record ArchiverHeartbeat(
                         || ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isPresent());
     }
 
+    /// Returns whether the archiver follows this lineage without a problem.
+    public static boolean follows(StoredClusterState clusterState, LineageId lineage, Instant now)
+            throws IOException {
+        return read(clusterState)
+                .filter(last -> last.running(now) && last.problem.isEmpty())
+                .filter(last -> last.state.equals(ArchiverStatus.State.STREAMING.text()))
+                .filter(last -> last.lineage.equals(lineage.text()))
+                .isPresent();
+    }
+
     private static String namespace(StoredClusterState clusterState) {
         return clusterState.store().shared() ? withMachine() : ProcessStart.namespace();
     }

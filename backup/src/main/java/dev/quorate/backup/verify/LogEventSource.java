@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
 /// Provides archived changes to the snapshot rebuild, downloading one segment at a time.
-record LogEventSource(
+public record LogEventSource(
         ChangeLog log, LogCatalog catalog, LineageId lineage, ScratchDirectory scratch)
         implements EventSource {
     @Override

@@ -1,5 +1,7 @@
 package dev.quorate.backup.repository;
 
+import com.github.luben.zstd.Zstd;
+
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.VerificationRecord;
@@ -12,15 +14,22 @@ import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.LogPosition;
 import dev.quorate.backup.log.segment.SegmentEncryption;
 import dev.quorate.backup.log.segment.Segments;
+import dev.quorate.backup.snapshot.SnapshotBuilder;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.snapshot.mvcc.Event;
+import dev.quorate.backup.snapshot.mvcc.ListedEvents;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
-import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.manager.spec.value.MemberId;
 
-import java.nio.charset.StandardCharsets;
+import java.io.ByteArrayInputStream;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,7 +39,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Generates a repository of any age, with one revision, one segment and one verified snapshot per
-/// hour. All snapshots have the same data, so they pass only the `checksum` level.
+/// hour.
 public final class HourlyHistory {
     public final List<Manifest> snapshots = new ArrayList<>();
     public final List<LocalSegment> segments = new ArrayList<>();
@@ -38,14 +47,15 @@ public final class HourlyHistory {
     public String etcdVersion = "3.6.16";
     public Optional<Manifest.Encryption> encryption = Optional.empty();
     public boolean archiverRunning = true;
+    public boolean archiverDiverged;
+    public VerificationLevel level = VerificationLevel.STRUCTURE;
 
     private final BackupStore store;
     private final RepositoryLayout layout;
     private final SigningKey key;
     private final Path work;
-    private final Manifest template;
-    private final byte[] data;
-    private LogPosition position = LogPosition.start(GoldenBackup.LINEAGE, 100, ChainKey.NONE);
+    private Path file;
+    private LogPosition position;
     private Instant now;
 
     /// @param work an empty directory
@@ -58,19 +68,12 @@ public final class HourlyHistory {
         this.key = key;
         this.work = work;
         this.now = start;
-        var address = new StoreAddress.Directory(work.resolve("template"));
-        try (var other = Stores.openOrCreate(address, StoreSettings.DEFAULT)) {
-            template =
-                    GoldenBackup.publish(
-                            other, GoldenBackup.unpack("3.6.16-history", work), start, key);
-        }
-        data =
-                Files.readAllBytes(
-                        work.resolve("template")
-                                .resolve(
-                                        new RepositoryLayout(GoldenBackup.CLUSTER)
-                                                .data(template)
-                                                .text()));
+        file = GoldenBackup.unpack("3.6.16-history", work);
+        position =
+                LogPosition.start(
+                        GoldenBackup.LINEAGE,
+                        GoldenBackup.draft(file, start).revision(),
+                        ChainKey.NONE);
     }
 
     /// Returns the time of the last snapshot.
@@ -90,7 +93,7 @@ public final class HourlyHistory {
         try (var tail =
                 ActiveSegment.open(work.resolve("tail"), position, SegmentEncryption.NONE)) {
             tail.begin(position.revision() + 1);
-            tail.event(false, "change".getBytes(StandardCharsets.UTF_8));
+            tail.event(false, put(position.revision() + 1, archiverDiverged ? "wrong" : "right"));
             tail.end(now.minusSeconds(2), now.minusSeconds(1));
             var segment = tail.finish(work, Segments.FOOTER_DATA, key);
             ChangeLog.open(store, layout.cluster(), key.verifyingKey()).publish(segment);
@@ -99,32 +102,52 @@ public final class HourlyHistory {
         }
     }
 
+    private static byte[] put(long revision, String value) {
+        return SnapshotBuilder.keyValue("key-" + revision, revision, revision, 1, value, 0);
+    }
+
+    private SnapshotReport advance(long revision) throws Exception {
+        var event =
+                new Event(
+                        revision, 0, Event.Kind.PUT, MemorySegment.ofArray(put(revision, "right")));
+        try (var before = SnapshotFile.open(file)) {
+            file = work.resolve(revision + ".db");
+            return Rebuild.from(before)
+                    .events(new ListedEvents(List.of(event)))
+                    .upTo(revision)
+                    .writeTo(file)
+                    .report();
+        }
+    }
+
     private void snapshot() throws Exception {
         long revision = position.revision();
+        var report = advance(revision);
+        var data = Zstd.compress(Files.readAllBytes(file));
         var source =
                 new Manifest.Source(
                         "prod-1",
-                        template.source().member(),
+                        MemberId.parse("8e9e05c52164694d"),
                         revision,
                         Optional.of(revision).filter(_ -> archiverRunning));
         var manifest =
                 new Manifest(
                         layout.cluster(),
-                        template.clusterUid(),
-                        template.lineage(),
-                        template.clusterId(),
+                        "uid-1",
+                        GoldenBackup.LINEAGE,
+                        GoldenBackup.LINEAGE.clusterId(),
                         etcdVersion,
-                        template.storageVersion(),
+                        "3.6.0",
                         source,
                         revision,
-                        revision,
-                        template.keys(),
-                        template.hashKv(),
-                        template.raw(),
-                        template.stored(),
+                        report.compactRevision(),
+                        report.keys(),
+                        Integer.toUnsignedLong(report.hashKv()),
+                        new ContentDigest(report.snapshotSha256(), report.fileBytes()),
+                        ContentDigest.of(new ByteArrayInputStream(data)),
                         encryption,
                         auth,
-                        template.toolVersion(),
+                        "0.1.0",
                         now,
                         now,
                         List.of());
@@ -133,7 +156,7 @@ public final class HourlyHistory {
                         manifest.id(),
                         manifest.lineage(),
                         manifest.stored(),
-                        VerificationLevel.STRUCTURE,
+                        level,
                         Optional.empty(),
                         "test",
                         now);

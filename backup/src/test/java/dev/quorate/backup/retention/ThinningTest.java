@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.HourlyHistory;
@@ -156,6 +157,31 @@ class ThinningTest {
                 .singleElement()
                 .asString()
                 .contains(history.segments.get(3).name().toString());
+    }
+
+    @Test
+    void keepsSnapshotsThatTheArchiveDoesNotReproduce() throws Exception {
+        history.pass(2);
+        history.archiverDiverged = true;
+        history.pass(1);
+        history.archiverDiverged = false;
+        history.pass(4);
+
+        var done = prune();
+
+        assertThat(retained()).hasSize(7);
+        assertThat(done.corrupt()).singleElement().asString().contains("HashKV");
+    }
+
+    @Test
+    void keepsFirstSnapshotThatTheClusterConfirmed() throws Exception {
+        history.pass(2);
+        history.level = VerificationLevel.HASHKV;
+        history.pass(5);
+
+        prune();
+
+        assertThat(retained()).containsExactly(0, 2, 5, 6);
     }
 
     @Test

@@ -129,14 +129,16 @@ public final class SecondaryCopier {
         }
         try (var store = ClusterStore.open(automation.directory(), cluster, Optional.of(address))) {
             if (prune) {
-                var done =
+                var pruner =
                         new Pruner(
-                                        store.repository(),
-                                        store.log(cluster),
-                                        cluster.pki().signer(),
-                                        ClusterStore.retention(cluster),
-                                        automation.clock())
-                                .thinningIn(state.scratch())
+                                store.repository(),
+                                store.log(cluster),
+                                cluster.pki().signer(),
+                                ClusterStore.retention(cluster),
+                                automation.clock());
+                // A snapshot that is older than a thinned one is never copied again.
+                var done =
+                        (status.problem().isEmpty() ? pruner.thinningIn(state.scratch()) : pruner)
                                 .run(this::gate);
                 store.repository().index().publish(cluster.pki().signer());
                 save(status.pruned(now, String.join("; ", done.corrupt())));

@@ -12,7 +12,6 @@ import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.segment.EncryptionHeader;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
-import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
@@ -83,11 +82,7 @@ record ArchivedState(
     }
 
     private boolean streaming(LineageId lineage) throws IOException {
-        return ArchiverHeartbeat.read(cluster.state())
-                .filter(last -> last.running(clock.instant()) && last.problem().isEmpty())
-                .filter(last -> last.state().equals(ArchiverStatus.State.STREAMING.text()))
-                .filter(last -> last.lineage().equals(lineage.text()))
-                .isPresent();
+        return ArchiverHeartbeat.follows(cluster.state(), lineage, clock.instant());
     }
 
     private boolean archived(LineageId lineage, long revision) throws IOException {
