@@ -236,7 +236,7 @@ class KubeRestoreIT {
                         + " claimRef: {namespace: data, name: %<s}}}\n";
         var claim =
                 "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s}, spec:"
-                        + " {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n";
+                    + " {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n";
         var pod = "{apiVersion: v1, kind: Pod, metadata: {name: %s}, spec: " + POD + "}\n";
         create(
                 "data",
@@ -622,7 +622,7 @@ class KubeRestoreIT {
                         + " %s}}\n";
         var set =
                 "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector:"
-                        + " {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: "
+                    + " {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: "
                         + POD
                         + "}, volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes:"
                         + " [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}\n";
@@ -821,10 +821,10 @@ class KubeRestoreIT {
         create(
                 "ports",
                 "{apiVersion: v1, kind: Service, metadata: {name: old}, spec: {type: LoadBalancer,"
-                        + " externalTrafficPolicy: Local, healthCheckNodePort: 30013, ipFamilyPolicy:"
-                        + " RequireDualStack, clusterIP: 10.96.0.78, clusterIPs: [10.96.0.78,"
-                        + " 'fd00:96::78'], ports: [{name: a, port: 80, nodePort: 30011}, {name: b,"
-                        + " port: 81, nodePort: 30012}]}}");
+                    + " externalTrafficPolicy: Local, healthCheckNodePort: 30013, ipFamilyPolicy:"
+                    + " RequireDualStack, clusterIP: 10.96.0.78, clusterIPs: [10.96.0.78,"
+                    + " 'fd00:96::78'], ports: [{name: a, port: 80, nodePort: 30011}, {name: b,"
+                    + " port: 81, nodePort: 30012}]}}");
         delete("-n", "ports", "service/old");
         // The API server's repair loop may allocate the address of a short-lived Service again.
         plane.kubectl("delete", "ipaddress", "10.96.0.78", "fd00:96::78", "--ignore-not-found");
@@ -855,12 +855,12 @@ class KubeRestoreIT {
                         .formatted(POD));
         plane.apply(
                 "{apiVersion: admissionregistration.k8s.io/v1, kind:"
-                        + " ValidatingWebhookConfiguration, metadata: {name: guard}, webhooks: [{name:"
-                        + " check.example.com, sideEffects: None, admissionReviewVersions: [v1],"
-                        + " clientConfig: {service: {namespace: policy, name: hook}},"
-                        + " namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: policy}},"
-                        + " rules: [{apiGroups: [''], apiVersions: [v1], operations: [CREATE],"
-                        + " resources: [pods, configmaps]}]}]}");
+                    + " ValidatingWebhookConfiguration, metadata: {name: guard}, webhooks: [{name:"
+                    + " check.example.com, sideEffects: None, admissionReviewVersions: [v1],"
+                    + " clientConfig: {service: {namespace: policy, name: hook}},"
+                    + " namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: policy}},"
+                    + " rules: [{apiGroups: [''], apiVersions: [v1], operations: [CREATE],"
+                    + " resources: [pods, configmaps]}]}]}");
         delete("namespace", "policy");
 
         var restored = restore("-n", "policy", "--yes").expect(3);
@@ -943,7 +943,7 @@ class KubeRestoreIT {
         var owner = get(namespace, ownerName);
         var patch =
                 "{\"metadata\": {\"ownerReferences\": [{\"apiVersion\": %s, \"kind\": %s, \"name\":"
-                        + " %s, \"uid\": %s, \"controller\": true, \"blockOwnerDeletion\": true}]}}";
+                    + " %s, \"uid\": %s, \"controller\": true, \"blockOwnerDeletion\": true}]}}";
         plane.kubectl(
                 "patch",
                 "-n",
@@ -987,8 +987,8 @@ class KubeRestoreIT {
                 documents(
                         namespace,
                         "{apiVersion: v1, kind: ConfigMap, metadata: {name: orphan,"
-                                + " ownerReferences: [{apiVersion: example.com/v1, kind: Widget, name:"
-                                + " gear, uid: old}]}}"));
+                            + " ownerReferences: [{apiVersion: example.com/v1, kind: Widget, name:"
+                            + " gear, uid: old}]}}"));
         await(
                 "the garbage collector",
                 () -> plane.kubectl("get", "-n", namespace, "configmaps"),

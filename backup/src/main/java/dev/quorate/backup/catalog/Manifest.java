@@ -98,6 +98,10 @@ public record Manifest(
         return new BackupId(takenAt, revision);
     }
 
+    public long storedBytes() {
+        return stored.bytes();
+    }
+
     public boolean suspect() {
         return !suspicions.isEmpty();
     }

@@ -77,15 +77,13 @@ public record PrunePlan(
 
     /// Returns the size in bytes of the cluster's snapshots, segments and incomplete uploads.
     public long storedBytes() {
-        return catalogEntries.values().stream()
-                        .mapToLong(at -> at.manifest().stored().bytes())
-                        .sum()
+        return catalogEntries.values().stream().mapToLong(at -> at.manifest().storedBytes()).sum()
                 + log.lineages().stream().mapToLong(SegmentRetentionPlan.OfLineage::bytes).sum()
                 + orphans.stream().mapToLong(Orphan::bytes).sum();
     }
 
     public long removedBytes() {
-        return expired().stream().mapToLong(manifest -> manifest.stored().bytes()).sum()
+        return expired().stream().mapToLong(Manifest::storedBytes).sum()
                 + log.lineages().stream()
                         .mapToLong(SegmentRetentionPlan.OfLineage::removedBytes)
                         .sum()

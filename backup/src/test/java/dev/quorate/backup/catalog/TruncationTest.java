@@ -9,6 +9,7 @@ import com.github.luben.zstd.Zstd;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.repository.AgeTestKeys;
@@ -180,26 +181,30 @@ class TruncationTest {
         return new ContentDigest(HexFormat.of().formatHex(sha256), content.length);
     }
 
-    private static Manifest with(Manifest of, ContentDigest raw, ContentDigest stored) {
-        return new Manifest(
-                of.cluster(),
-                of.clusterUid(),
-                of.lineage(),
-                of.clusterId(),
-                of.etcdVersion(),
-                of.storageVersion(),
-                of.source(),
-                of.revision(),
-                of.compactRevision(),
-                of.keys(),
-                of.hashKv(),
-                raw,
-                stored,
-                of.encryption(),
-                of.auth(),
-                of.toolVersion(),
-                of.takenAt(),
-                of.verifiedAt(),
-                of.suspicions());
+    /// Replaces the stored manifest with one that has these digests.
+    private Manifest with(Manifest of, ContentDigest raw, ContentDigest stored) throws IOException {
+        var changed =
+                new Manifest(
+                        of.cluster(),
+                        of.clusterUid(),
+                        of.lineage(),
+                        of.clusterId(),
+                        of.etcdVersion(),
+                        of.storageVersion(),
+                        of.source(),
+                        of.revision(),
+                        of.compactRevision(),
+                        of.keys(),
+                        of.hashKv(),
+                        raw,
+                        stored,
+                        of.encryption(),
+                        of.auth(),
+                        of.toolVersion(),
+                        of.takenAt(),
+                        of.verifiedAt(),
+                        of.suspicions());
+        replace(data(of, "manifest.json"), SignedJson.write(changed, key));
+        return changed;
     }
 }

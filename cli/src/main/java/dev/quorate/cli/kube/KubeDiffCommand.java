@@ -22,8 +22,8 @@ import java.util.Optional;
         description = {
             "Compare Kubernetes objects between two points",
             "Lists the objects that were created, updated or deleted between a --from option and"
-                    + " the target, which is the latest restorable point by default. Exits with code 3"
-                    + " if a changed value is unreadable or has unknown fields."
+                + " the target, which is the latest restorable point by default. Exits with code 3"
+                + " if a changed value is unreadable or has unknown fields."
         },
         footer = {
             "  quorate kube diff -c prod -n shop --from-time now-1h",

@@ -297,8 +297,8 @@ class SpecReaderTest {
                                 .orThrow())
                 .withMessageMatching(
                         "prod.yaml:\\d+:\\d+: spec.members: shrinking from 7 to 3 members is more"
-                                + " than one step; if this is intended, run: quorate cluster scale 3 -c"
-                                + " prod");
+                            + " than one step; if this is intended, run: quorate cluster scale 3 -c"
+                            + " prod");
     }
 
     @Test
@@ -316,9 +316,9 @@ class SpecReaderTest {
         assertThat(new SpecText(SMALLEST.replace("local", "address: ::1, local")).problems())
                 .containsExactly(
                         "6:33: invalid YAML: expected the node content, but found ':'; check"
-                                + " indentation and brackets on this line and the previous one; quote"
-                                + " values that contain a colon or start with *, such as IPv6 addresses"
-                                + " and cron expressions");
+                            + " indentation and brackets on this line and the previous one; quote"
+                            + " values that contain a colon or start with *, such as IPv6 addresses"
+                            + " and cron expressions");
         assertThat(new SpecText("a: b: c\n").problems())
                 .singleElement()
                 .asString()
