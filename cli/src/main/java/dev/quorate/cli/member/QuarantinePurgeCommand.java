@@ -63,7 +63,7 @@ public final class QuarantinePurgeCommand extends BaseCommand {
                         change,
                         confirm,
                         cluster.name(),
-                        "%s was quarantined less than a day ago and may be the last copy of the data."
+                        "%s was quarantined less than a day ago and may be the last copy of the data, or of the last writes before a restore."
                                 .formatted(name));
             } else {
                 terminal.confirm(change, "Permanently delete %s on %s".formatted(name, host));

@@ -1,6 +1,8 @@
 package dev.quorate.restore.plan;
 
 import dev.quorate.Text;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 
@@ -26,7 +28,7 @@ final class ChainWarnings {
                             .formatted(chain.revision(), base.manifest().revision()));
         }
         replaced(catalog, chain, warnings);
-        auth(chain, warnings);
+        auth(catalog, chain, warnings);
         rolledBack(catalog, chain, warnings);
         incompleteCopy(catalog, chain, warnings);
         if (catalog.pendingSegments() > 0) {
@@ -117,7 +119,7 @@ final class ChainWarnings {
 
     /// Warns about users and roles, which come from the snapshot because a watch does not report
     /// them.
-    private static void auth(RestoreChain chain, List<String> warnings) {
+    private static void auth(RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
         var auth = chain.base().manifest().auth();
         if (auth.enabled()) {
             warnings.add(
@@ -125,6 +127,21 @@ final class ChainWarnings {
                             + " snapshot.");
         }
         var last = chain.segments().isEmpty() ? null : chain.segments().getLast().segment().auth();
+        // The archiver notices a change only seconds later, so the next snapshot is evidence too.
+        var next =
+                catalog.usable(chain.lineage()).stream()
+                        .map(Backup::manifest)
+                        .filter(later -> later.revision() >= chain.revision())
+                        .filter(later -> later.takenAt().isAfter(chain.base().manifest().takenAt()))
+                        .map(Manifest::auth)
+                        .findFirst()
+                        .orElse(auth);
+        if (!auth.enabled()
+                && (next.enabled() || (last != null && last.revision() >= 0 && last.enabled()))) {
+            warnings.add(
+                    "Authentication is off in the restored data, because it was enabled after the"
+                            + " snapshot. Enable it again before clients connect.");
+        }
         if (last != null && last.revision() < 0) {
             warnings.add(
                     "Users, roles and the authentication setting are restored from the snapshot. It"
@@ -139,6 +156,11 @@ final class ChainWarnings {
             warnings.add(
                     "Users and roles may have changed between the restored revision and the"
                             + " snapshot.");
+        } else if (next.revision() != auth.revision()
+                && chain.revision() > chain.base().manifest().revision()) {
+            warnings.add(
+                    "Users or roles changed between this snapshot and the next one. They are"
+                            + " restored from this snapshot.");
         }
     }
 }

@@ -27,7 +27,7 @@ record DataLossEstimate(RestorableCatalog catalog, LogSearch log, Optional<LiveR
         var asked = live.filter(_ -> catalog.isCurrent(lineage));
         long last =
                 Math.max(
-                        Math.max(archived, kept),
+                        Math.max(catalog.log().lastRevision(lineage), kept),
                         Math.max(chain.revision(), asked.map(LiveRevision::revision).orElse(0L)));
         // Without quorum, unreachable members may have higher revisions.
         var known = asked.filter(LiveRevision::certain).isPresent();

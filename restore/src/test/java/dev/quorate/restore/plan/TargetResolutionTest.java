@@ -131,6 +131,28 @@ class TargetResolutionTest {
                 .anyMatch(text -> text.contains("Users or roles changed between the snapshot"));
     }
 
+    @Test
+    void warnsAboutAuthenticationThatOnlyTheNextSnapshotShows() throws Exception {
+        shelf.base(10);
+        shelf.segment(11, 20);
+        shelf.users(4);
+        shelf.base(20);
+
+        assertThat(chosen(new RestoreTarget.Revision(15)).warnings())
+                .anyMatch(text -> text.startsWith("Authentication is off in the restored data"))
+                .anyMatch(text -> text.contains("between this snapshot and the next one"));
+    }
+
+    @Test
+    void countsRevisionsAfterAGapAsLost() throws Exception {
+        shelf.base(10);
+        shelf.segment(11, 20);
+        shelf.base(30);
+        shelf.segment(31, 40);
+
+        assertThat(chosen(new RestoreTarget.Revision(15)).lost().last()).isEqualTo(40);
+    }
+
     /// Otherwise revoked users would regain access.
     @Test
     void prefersLatestAuthRevisionToHigherVerificationLevel() throws Exception {

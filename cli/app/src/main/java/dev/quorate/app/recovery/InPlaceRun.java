@@ -257,7 +257,7 @@ record InPlaceRun(InPlaceCluster cluster) {
         }
         cluster.progress()
                 .note(
-                        "The current state (revision %d) can be restored from backup %s, which is held until you release it"
+                        "The current state (revision %d) can be restored from backup %s and the archive; that backup is held until you release it"
                                 .formatted(chain.get().revision(), id));
         return Optional.of(id);
     }
