@@ -365,7 +365,7 @@ class AdoptionIT {
     }
 
     @Test
-    void writesNothingAndHashesOnlyWithSnapshots() throws Exception {
+    void writesNothingAndRarelyHashes() throws Exception {
         try (var etcd = etcd(Transport.PLAIN)) {
             var lease = etcd.etcdctl("lease", "grant", "3600").split(" ")[1];
             etcd.etcdctl("put", "compacted", "value");
@@ -383,7 +383,9 @@ class AdoptionIT {
             prod.status().expect(0);
 
             assertThat(state(etcd)).isEqualTo(before);
-            assertThat(metric(etcd, calls("HashKV"))).isEqualTo(backups());
+            assertThat(metric(etcd, calls("HashKV")))
+                    .as("one per snapshot, and one when the archiver starts")
+                    .isEqualTo(backups() + 1);
 
             etcd.etcdctl("del", "key");
             quorate.succeed(
@@ -438,7 +440,9 @@ class AdoptionIT {
                 }
                 running.get();
             }
-            assertThat(metric(etcd, calls("HashKV"))).isEqualTo(backups());
+            assertThat(metric(etcd, calls("HashKV")))
+                    .as("one per snapshot, and one when the archiver starts")
+                    .isEqualTo(backups() + 1);
         }
     }
 
