@@ -131,19 +131,30 @@ public final class RecordIndex {
             known.keySet().removeIf(at -> folders.stream().anyMatch(at.key()::startsWith));
             kept.values().forEach(record -> known.put(record.getKey(), record.getValue()));
             // Arrays are compared by identity, so a record that was fetched again is a change.
-            if (known.equals(saved)) {
-                return;
+            if (!known.equals(saved)) {
+                write(known);
             }
-            if (file.isEmpty()) {
-                unsaved = encode(known);
-                return;
-            }
-            try {
-                DurableFiles.directory(file.get().resolveSibling(""));
-                DurableFiles.replaceWithoutSync(file.get(), encode(known));
-            } catch (IOException readOnlyOrFull) {
-                // The records are fetched again next time.
-            }
+        }
+    }
+
+    /// Drops the copy of an object that has changed without a change in its listing.
+    public void evict(ObjectKey key) throws IOException {
+        var records = new HashMap<>(load());
+        if (records.keySet().removeIf(at -> at.key().equals(key.text()))) {
+            write(records);
+        }
+    }
+
+    private void write(Map<Version, byte[]> records) throws IOException {
+        if (file.isEmpty()) {
+            unsaved = encode(records);
+            return;
+        }
+        try {
+            DurableFiles.directory(file.get().resolveSibling(""));
+            DurableFiles.replaceWithoutSync(file.get(), encode(records));
+        } catch (IOException readOnlyOrFull) {
+            // The records are fetched again next time.
         }
     }
 

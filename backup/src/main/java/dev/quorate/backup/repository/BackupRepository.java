@@ -377,10 +377,10 @@ public final class BackupRepository {
             SnapshotInspector inspector)
             throws IOException, InterruptedException {
         if (!hasManifest(manifest)) {
+            var object = layout.manifest(manifest.lineage(), manifest.id());
+            index().evict(object);
             return Optional.of(
-                    BackupCorruption.of(
-                            layout.manifest(manifest.lineage(), manifest.id()),
-                            "the manifest is missing or has changed"));
+                    BackupCorruption.of(object, "the manifest is missing or has changed"));
         }
         var reader = new SnapshotDecoder(store, layout, manifest, identities);
         if (level == VerificationLevel.STRUCTURE) {

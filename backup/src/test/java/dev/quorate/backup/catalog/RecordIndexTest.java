@@ -134,6 +134,7 @@ class RecordIndexTest {
                                 TransferListener.none());
 
         assertThat(damage.orElseThrow().text()).contains("manifest.json");
+        assertThat(owner().catalog().backups()).hasSize(HOURS - 1);
     }
 
     @Test

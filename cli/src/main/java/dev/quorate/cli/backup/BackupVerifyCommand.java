@@ -106,6 +106,10 @@ public final class BackupVerifyCommand extends RepositoryCommand {
                             result,
                             output.format,
                             _ -> print(result, scope.name(), scope.verified()));
+            var cluster = scope.cluster();
+            if (!result.report().ok() && cluster.isPresent() && cluster.get().state().writable()) {
+                services().inventory(cluster.get()).refresh(scope.address(), terminal());
+            }
             return result.report().ok() ? ExitCode.DONE : Failure.MISMATCH.exitCode();
         }
     }

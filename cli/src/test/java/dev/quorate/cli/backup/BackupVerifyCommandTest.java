@@ -3,9 +3,11 @@ package dev.quorate.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 
@@ -61,6 +63,23 @@ class BackupVerifyCommandTest {
         Files.writeString(identity, own);
         assertThat(verify()).doesNotContain("not be saved");
         assertThat(cursor).exists();
+    }
+
+    @Test
+    void failedVerificationUpdatesWhatStatusShows() throws Exception {
+        var app = shell.environment().app();
+        try (var cluster = app.clusters().open("dev");
+                var files = Files.walk(directory.resolve("home/store/dev/log"))) {
+            assertThat(new InventoryService(app.managerState(), cluster, app.clock()).scan().loss())
+                    .isEmpty();
+            var segment = files.filter(Files::isRegularFile).findFirst().orElseThrow();
+            Files.delete(segment);
+            Files.writeString(segment, "overwritten");
+
+            assertThat(shell.run("backup", "verify", "--all", "-c", "dev").exit()).isEqualTo(13);
+
+            assertThat(StoreInventory.read(cluster.state()).orElseThrow().loss()).isPresent();
+        }
     }
 
     @Test
