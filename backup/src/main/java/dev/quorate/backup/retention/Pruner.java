@@ -304,7 +304,8 @@ public final class Pruner {
         }
         for (var group : byBase.entrySet()) {
             before.pass();
-            var last = Collections.max(group.getValue(), Comparator.comparing(Manifest::revision));
+            var last =
+                    Collections.max(group.getValue(), Comparator.comparingLong(Manifest::revision));
             replay(group.getKey(), last, catalog, directory)
                     .ifPresent(problem ->
                             group.getValue().forEach(snapshot -> corrupt.put(snapshot, problem)));
