@@ -99,7 +99,7 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs) {
         return runs.stream()
                 .filter(run -> run.lineage().equals(from.lineage()))
                 .filter(run -> run.continues(to.revision()))
-                .max(Comparator.comparingLong(Run::last).thenComparing(run -> -run.first()))
+                .max(Comparator.comparingLong(Run::last).thenComparingLong(run -> -run.first()))
                 .filter(run -> run.continues(from.revision()))
                 .map(run ->
                         run.segments().stream()
