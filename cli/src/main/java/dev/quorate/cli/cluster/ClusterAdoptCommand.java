@@ -103,6 +103,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                 installation == null
                         ? found.installation()
                         : Stream.of(Installation.values())
+                                .filter(each -> each != Installation.STATEFULSET)
                                 .filter(each -> each.label().equals(installation))
                                 .findFirst()
                                 .orElseThrow(() ->

@@ -64,7 +64,9 @@ public final class KubeRestoreCommand extends BaseCommand {
     @Option(
             names = "--kubeconfig",
             paramLabel = "FILE",
-            description = "The kubeconfig file (default: KUBECONFIG, or ~/.kube/config).")
+            description =
+                    "The kubeconfig file (default: KUBECONFIG, ~/.kube/config, or the pod's service"
+                            + " account).")
     private @Nullable Path kubeconfig;
 
     @Option(
@@ -107,7 +109,12 @@ public final class KubeRestoreCommand extends BaseCommand {
                 trust.open(app(), option.required(), store.address(spec.commandLine()))
                         .withIdentities(identity.identities())) {
             var service = services().kubeRestores(scope, storage.decoder());
-            var config = Kubeconfig.read(kubeconfig(), Optional.ofNullable(context));
+            var config =
+                    Kubeconfig.find(
+                            Optional.ofNullable(kubeconfig),
+                            Optional.ofNullable(context),
+                            app().variables(),
+                            "rbac.restoreObjects");
             try (var plan = service.plan(selection, wanted, config, terminal)) {
                 plan.point().explanation().forEach(terminal::note);
                 plan.point().warnings().forEach(terminal::warning);
@@ -165,7 +172,10 @@ public final class KubeRestoreCommand extends BaseCommand {
 
     private List<String> options() {
         return Stream.of(
-                        List.of("--kubeconfig", kubeconfig().toString()),
+                        Optional.ofNullable(kubeconfig)
+                                .or(() -> Kubeconfig.locate(app().variables()))
+                                .map(file -> List.of("--kubeconfig", file.toString()))
+                                .orElse(List.of()),
                         context == null ? List.<String>of() : List.of("--context", context),
                         store.arguments(),
                         identity.arguments(),
@@ -173,19 +183,6 @@ public final class KubeRestoreCommand extends BaseCommand {
                         storage.arguments())
                 .flatMap(List::stream)
                 .toList();
-    }
-
-    private Path kubeconfig() {
-        if (kubeconfig != null) {
-            return kubeconfig;
-        }
-        var files = app().variables().getOrDefault("KUBECONFIG", "");
-        if (files.contains(":")) {
-            throw usageError("KUBECONFIG lists several files; choose one with --kubeconfig");
-        }
-        return files.isEmpty()
-                ? Path.of(app().variables().getOrDefault("HOME", ""), ".kube", "config")
-                : Path.of(files);
     }
 
     private void printPlan(KubeRestoreService.Result plan) {

@@ -21,20 +21,32 @@ import java.util.function.UnaryOperator;
 /// @param login the etcd user, if authentication is enabled
 /// @param installation selects the restore procedure in the runbook
 /// @param hosts the nodes on which Quorate may run commands; see [#host]
+/// @param statefulSet present if the installation is `STATEFULSET`
 public record ExternalSpec(
         List<URI> endpoints,
         Optional<Path> caFile,
         Optional<ClientCertificate> client,
         Optional<Login> login,
         Installation installation,
-        List<HostSpec> hosts) {
-
+        List<HostSpec> hosts,
+        Optional<StatefulSetSpec> statefulSet) {
     /// The name of the file, in the cluster's state, with a client certificate and key from a node.
     public static final String COPIED_CLIENT_FILE = "etcd-client.pem";
 
     public ExternalSpec {
         endpoints = List.copyOf(endpoints);
         hosts = List.copyOf(hosts);
+    }
+
+    /// Creates the settings of a cluster that is not a StatefulSet.
+    public ExternalSpec(
+            List<URI> endpoints,
+            Optional<Path> caFile,
+            Optional<ClientCertificate> client,
+            Optional<Login> login,
+            Installation installation,
+            List<HostSpec> hosts) {
+        this(endpoints, caFile, client, login, installation, hosts, Optional.empty());
     }
 
     /// Creates settings without hosts.
@@ -57,7 +69,8 @@ public record ExternalSpec(
     }
 
     public ExternalSpec withHosts(List<HostSpec> wanted) {
-        return new ExternalSpec(endpoints, caFile, client, login, installation, wanted);
+        return new ExternalSpec(
+                endpoints, caFile, client, login, installation, wanted, statefulSet);
     }
 
     /// Replaces the path of every credential file.
@@ -70,7 +83,8 @@ public record ExternalSpec(
                                 change.apply(files.certFile()), change.apply(files.keyFile()))),
                 login.map(user -> new Login(user.user(), change.apply(user.passwordFile()))),
                 installation,
-                hosts);
+                hosts,
+                statefulSet);
     }
 
     /// A PEM certificate and its private key.
@@ -86,6 +100,7 @@ public record ExternalSpec(
         K3S,
         RKE2,
         DEBIAN,
+        STATEFULSET,
         OTHER;
 
         /// Returns the name used in specs and output.

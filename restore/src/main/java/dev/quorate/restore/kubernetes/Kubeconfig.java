@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -30,10 +31,74 @@ import javax.net.ssl.SSLContext;
 /// The server and the credentials of one context of a kubeconfig file.
 ///
 /// @param cluster the name of the cluster in the file
-public record Kubeconfig(String cluster, String server, SSLContext tls, Optional<String> token) {
+/// @param source reads the credentials again, after a token has expired
+public record Kubeconfig(
+        String cluster, String server, SSLContext tls, Optional<String> token, Source source) {
+    private static final Path SERVICE_ACCOUNT =
+            Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
     private static final JsonMapper JSON = new JsonMapper();
     private static final List<String> UNSUPPORTED =
             List.of("auth-provider", "username", "as", "proxy-url", "insecure-skip-tls-verify");
+
+    /// Reads a configuration.
+    public interface Source {
+        Kubeconfig read() throws IOException, InterruptedException;
+    }
+
+    /// Returns the file that kubectl would use. Returns empty in a pod that has no such file.
+    ///
+    /// @param variables the environment
+    public static Optional<Path> locate(Map<String, String> variables) {
+        var files = variables.getOrDefault("KUBECONFIG", "");
+        if (files.contains(":")) {
+            throw ErrorCode.USAGE.error(
+                    "KUBECONFIG lists several files",
+                    "export KUBECONFIG="
+                            + ShellText.quoted(files.split(":", -1)[0])
+                            + "  # or the file that has the cluster");
+        }
+        var usual = Path.of(variables.getOrDefault("HOME", ""), ".kube", "config");
+        return files.isEmpty()
+                ? Optional.of(usual)
+                        .filter(file ->
+                                Files.exists(file)
+                                        || !variables.containsKey("KUBERNETES_SERVICE_HOST"))
+                : Optional.of(Path.of(files));
+    }
+
+    /// Reads the given file, or else the one from [#locate], or else the pod's service account.
+    ///
+    /// @param rights the chart's value that gives the pod a service account for this purpose
+    public static Kubeconfig find(
+            Optional<Path> given,
+            Optional<String> context,
+            Map<String, String> variables,
+            String rights)
+            throws IOException, InterruptedException {
+        var file = given.or(() -> locate(variables));
+        if (file.isPresent()) {
+            return read(file.get(), context);
+        }
+        var token = SERVICE_ACCOUNT.resolve("token");
+        if (!Files.exists(token)) {
+            throw ErrorCode.CONFIG_INVALID.error(
+                    "cannot use the Kubernetes API: this pod has no service account token and no"
+                            + " kubeconfig",
+                    "upgrade the Helm release with --reuse-values --set %s=true, then run the same command again"
+                            .formatted(rights));
+        }
+        var host = variables.getOrDefault("KUBERNETES_SERVICE_HOST", "");
+        var ca = SERVICE_ACCOUNT.resolve("ca.crt");
+        return new Kubeconfig(
+                "in-cluster",
+                "https://%s:%s"
+                        .formatted(
+                                host.contains(":") ? "[" + host + "]" : host,
+                                variables.getOrDefault("KUBERNETES_SERVICE_PORT", "443")),
+                Tls.context(ca, Optional.of(Files.readString(ca)), Optional.empty()),
+                Optional.of(Files.readString(token).strip()),
+                () -> find(given, context, variables, rights));
+    }
 
     /// Reads a context, and runs its credential plugin if it has one.
     ///
@@ -90,7 +155,8 @@ public record Kubeconfig(String cluster, String server, SSLContext tls, Optional
                     name,
                     server,
                     Tls.context(file, content(cluster, "certificate-authority", file), identity),
-                    token);
+                    token,
+                    () -> read(file, context));
         } catch (YamlEngineException | JacksonException | IllegalArgumentException malformed) {
             // The parser's message quotes the input, which contains credentials.
             throw invalid(file, "it contains invalid YAML, base64 or URLs");

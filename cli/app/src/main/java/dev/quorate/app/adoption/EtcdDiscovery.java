@@ -278,7 +278,7 @@ public final class EtcdDiscovery {
             case KUBESPRAY -> "Kubespray";
             case RKE2 -> "RKE2";
             case DEBIAN -> "Debian package";
-            case K3S, OTHER -> installation.label();
+            case K3S, STATEFULSET, OTHER -> installation.label();
         };
     }
 }

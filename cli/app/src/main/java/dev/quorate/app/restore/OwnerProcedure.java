@@ -46,6 +46,7 @@ record OwnerProcedure(Installation installation, List<KnownMembers.Member> membe
                     "the Kubespray inventory with its credentials, `/etc/ssl/etcd` and"
                             + " `/etc/kubernetes/ssl`";
             case K3S, RKE2 -> "`/var/lib/rancher/%s/server/token`".formatted(installation.label());
+            case STATEFULSET -> "the manifests or Helm values of the StatefulSet, and its Secrets";
             case DEBIAN, OTHER -> "etcd's configuration and certificates";
         };
     }

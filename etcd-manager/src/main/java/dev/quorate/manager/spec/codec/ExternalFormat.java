@@ -6,6 +6,7 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.codec.Keys.Decoder;
 import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
@@ -37,8 +38,12 @@ final class ExternalFormat {
             ValueType.plain(
                     ExternalFormat::installation,
                     Installation::label,
-                    "use kubeadm, kubespray, k3s, rke2, debian or other",
+                    "use kubeadm, kubespray, k3s, rke2, debian, statefulset or other",
                     "enum: " + Stream.of(Installation.values()).map(Installation::label).toList());
+
+    private static final ValueType<String> OBJECT_NAME =
+            matching("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?", "a name as kubectl prints it");
+    private static final ValueType<String> WORD = matching("[!-~]+", "text without spaces");
 
     private ExternalFormat() {}
 
@@ -55,6 +60,8 @@ final class ExternalFormat {
         var installation =
                 keys.key("installation", INSTALLATION, ExternalSpec::installation)
                         .byDefault("other", "Selects the restore procedure in the runbook.");
+        var section = keys.mapping("statefulSet", "The StatefulSet that runs etcd.");
+        var statefulSet = statefulSet(section.ifPresent(ExternalSpec::statefulSet));
         return in -> {
             var urls = endpoints.read(in).orElse(List.of());
             var schemes = urls.stream().map(URI::getScheme).distinct().toList();
@@ -64,9 +71,80 @@ final class ExternalFormat {
                 tls.mapping.refuse(
                         in, "has no effect on http endpoints", "use https endpoints, or remove it");
             }
+            var named = section.mapping.has(in);
+            var kind =
+                    named && !installation.has(in)
+                            ? Installation.STATEFULSET
+                            : installation.get(in);
+            if (named != (kind == Installation.STATEFULSET)) {
+                installation.refuse(
+                        in,
+                        named ? "contradicts statefulSet" : "needs statefulSet.name",
+                        "use statefulset together with statefulSet: {namespace: NAMESPACE, name:"
+                                + " NAME}");
+            }
             return new ExternalSpec(
-                    urls, caFile.read(in), client.get(in), login.get(in), installation.get(in));
+                    urls,
+                    caFile.read(in),
+                    client.get(in),
+                    login.get(in),
+                    kind,
+                    List.of(),
+                    statefulSet.get(in));
         };
+    }
+
+    private static Decoder<Optional<StatefulSetSpec>> statefulSet(Keys<StatefulSetSpec> keys) {
+        var hidden = ", if a script or a configuration file hides it.";
+        var namespace =
+                keys.key("namespace", OBJECT_NAME, StatefulSetSpec::namespace)
+                        .byDefault("default", "The namespace.");
+        var name = keys.key("name", OBJECT_NAME, StatefulSetSpec::name).required("The name.");
+        var image =
+                keys.keyIf("image", WORD, StatefulSetSpec::image)
+                        .optional("A Quorate image, which a restore runs on etcd's volumes.");
+        var dataDir =
+                keys.keyIf("dataDir", FILE, StatefulSetSpec::dataDir)
+                        .optional("etcd's --data-dir" + hidden);
+        var walDir =
+                keys.keyIf("walDir", FILE, StatefulSetSpec::walDir)
+                        .optional("etcd's --wal-dir" + hidden);
+        var token =
+                keys.keyIf("token", WORD, StatefulSetSpec::token)
+                        .optional("etcd's --initial-cluster-token" + hidden);
+        var kubeconfig =
+                keys.keyIf("kubeconfig", FILE, StatefulSetSpec::kubeconfig)
+                        .optional(
+                                "Default: KUBECONFIG, ~/.kube/config, or the pod's service"
+                                        + " account.");
+        var context =
+                keys.keyIf("context", WORD, StatefulSetSpec::context)
+                        .optional("The kubeconfig context. Default: the current context.");
+        return in ->
+                name.read(in)
+                        .map(given ->
+                                new StatefulSetSpec(
+                                        namespace.get(in),
+                                        given,
+                                        image.read(in),
+                                        dataDir.read(in),
+                                        walDir.read(in),
+                                        token.read(in),
+                                        kubeconfig.read(in),
+                                        context.read(in)));
+    }
+
+    private static ValueType<String> matching(String pattern, String expected) {
+        return text(
+                        value -> {
+                            if (!value.text().matches(pattern)) {
+                                throw new IllegalArgumentException(
+                                        Excerpt.of(value.text()) + " is not valid");
+                            }
+                            return value.text();
+                        },
+                        "use " + expected)
+                .pattern("^" + pattern + "$");
     }
 
     private static Decoder<Optional<ClientCertificate>> client(Keys<ClientCertificate> keys) {

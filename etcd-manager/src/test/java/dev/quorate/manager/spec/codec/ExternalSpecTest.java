@@ -2,6 +2,8 @@ package dev.quorate.manager.spec.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +52,23 @@ class ExternalSpecTest {
     }
 
     @Test
+    void readsBackAStatefulSet() {
+        var text =
+                SPEC.replace(
+                        "installation: kubeadm",
+                        "statefulSet: {name: etcd, image: 'localhost/quorate:1', dataDir: /data,"
+                                + " token: t}");
+        var spec = READER.read("prod.yaml", text, SpecOrigin.USER).orThrow();
+        var external = spec.external().orElseThrow();
+        var written = SpecWriter.yaml(spec);
+
+        assertThat(external.installation()).isEqualTo(Installation.STATEFULSET);
+        assertThat(external.statefulSet().orElseThrow().label()).isEqualTo("default/etcd");
+        assertThat(READER.read("prod.yaml", written, SpecOrigin.USER).orThrow()).isEqualTo(spec);
+        assertThat(SpecSchema.accepts(written)).isTrue();
+    }
+
+    @Test
     void showsAnAddedHostAsOneChange() {
         var before = READER.read("prod.yaml", SPEC, SpecOrigin.USER).orThrow();
         var added = SPEC + "    - {name: cp3, address: 192.0.2.13, ssh: {port: 2222}}\n";
@@ -74,6 +93,9 @@ class ExternalSpecTest {
                     user: root                    | user: "root:secret"           | without a password
                     /etc/password                 | secret                        | is not an absolute path
                     kubeadm                       | talos                         | is not a known installation
+                    kubeadm                       | statefulset                   | needs statefulSet.name
+                    kubeadm                       | k3s~    statefulSet: {name: a} | contradicts statefulSet
+                    installation: kubeadm         | statefulSet: {name: Etcd}     | is not valid
                     spec:                         | spec:~  members: 3            | does not apply to an external cluster
                     ssh: {port: 2222}             | dataDir: /data                | does not apply to an external cluster
                     ssh: {port: 2222}             | local: true                   | is the same machine as cp1

@@ -65,6 +65,7 @@ class SpecReferenceTest {
                                         smallest.contains(
                                                         field.substring(field.lastIndexOf('.') + 1)
                                                                 + ":")
+                                                && !field.contains(".external.")
                                                 && !field.endsWith(".dataDir")
                                                 && !field.endsWith(".local")));
     }

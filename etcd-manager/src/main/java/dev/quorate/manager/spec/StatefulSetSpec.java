@@ -1,0 +1,26 @@
+package dev.quorate.manager.spec;
+
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Names the StatefulSet that runs an external cluster.
+///
+/// @param image a Quorate image that the nodes can pull; it runs on etcd's volumes in a restore
+/// @param dataDir etcd's data directory, if a script or a configuration file hides it
+/// @param walDir etcd's separate log directory, if it is hidden in the same way
+/// @param token etcd's `--initial-cluster-token`, if it is hidden in the same way
+/// @param kubeconfig empty for the file that kubectl would use, or the pod's service account
+public record StatefulSetSpec(
+        String namespace,
+        String name,
+        Optional<String> image,
+        Optional<Path> dataDir,
+        Optional<Path> walDir,
+        Optional<String> token,
+        Optional<Path> kubeconfig,
+        Optional<String> context) {
+    /// Returns `NAMESPACE/NAME`.
+    public String label() {
+        return namespace + "/" + name;
+    }
+}
