@@ -150,8 +150,14 @@
             </dependencies>
         </profile>
         <profile>
-            <!-- Builds a .deb and a .tar.gz in target, each with a Java runtime. -->
+            <!-- Builds a .deb, a .tar.gz and a container image in target, each with a Java runtime. -->
             <id>dist</id>
+            <properties>
+                <image.skip>false</image.skip>
+                <image.repository>localhost/quorate</image.repository>
+                <!-- The etcd release in the image; empty for the default version. -->
+                <image.etcd/>
+            </properties>
             <build>
                 <plugins>
                     <plugin>
@@ -170,6 +176,13 @@
                                             <arg value="${lib.directory}/quorate.jar"/>
                                             <arg value="${project.version}"/>
                                             <arg value="${project.build.directory}"/>
+                                        </exec>
+                                        <exec executable="${project.basedir}/src/dist/image" failonerror="true"
+                                              unless:true="${image.skip}" xmlns:unless="ant:unless">
+                                            <arg value="--jar=${lib.directory}/quorate.jar"/>
+                                            <arg value="--name=${image.repository}:${project.version}"/>
+                                            <arg value="--etcd=${image.etcd}"/>
+                                            <arg value="${project.build.directory}/quorate-${project.version}-image.tar"/>
                                         </exec>
                                     </target>
                                 </configuration>

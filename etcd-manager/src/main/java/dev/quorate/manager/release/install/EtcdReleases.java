@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -147,13 +148,22 @@ public final class EtcdReleases {
     public Optional<EtcdBinaries> findMinor(EtcdVersion wanted)
             throws IOException, InterruptedException {
         var exact = find(wanted);
-        return exact.isPresent()
-                ? exact
-                : cache.all().reversed().stream()
-                        .filter(release ->
-                                sameMinor(release.version(), wanted)
-                                        && release.version().runnable().equals(release.version()))
-                        .findFirst();
+        if (exact.isPresent()) {
+            return exact;
+        }
+        var versions =
+                list().stream()
+                        .map(InstalledRelease::version)
+                        .filter(other -> sameMinor(other, wanted) && other.runnable().equals(other))
+                        .sorted(Comparator.reverseOrder())
+                        .toList();
+        for (var version : versions) {
+            var found = find(version);
+            if (found.isPresent()) {
+                return found;
+            }
+        }
+        return Optional.empty();
     }
 
     /// Copies programs from a member's host into a directory, and returns their origin.
