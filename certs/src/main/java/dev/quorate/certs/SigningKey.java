@@ -1,5 +1,6 @@
 package dev.quorate.certs;
 
+import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
@@ -39,13 +40,31 @@ public final class SigningKey {
     /// @throws OperatorException if the file is unusable, accessible to other users, or not an
     ///   Ed25519 key
     public static SigningKey load(Path file) throws IOException {
-        var key = PemFile.privateKey(file);
+        return of(
+                PemFile.privateKey(file),
+                file,
+                "restore the signing key from a copy of the cluster's pki directory");
+    }
+
+    /// Like [#load], but accepts any mode, because a mounted Secret is readable by others.
+    public static SigningKey loadGiven(Path file) throws IOException {
+        var remedy =
+                "pass the key that signed the existing backups, or create one for a new cluster:\n"
+                        + "quorate certs signing-key --out FILE";
+        try {
+            return of(PemFile.anyPrivateKey(file), file, remedy);
+        } catch (OperatorException unusable) {
+            throw unusable.withRemedy(remedy).as(Failure.BAD_INPUT);
+        }
+    }
+
+    private static SigningKey of(PrivateKey key, Path file, String remedy) {
         if (!(key instanceof EdECPrivateKey edwards)
                 || !edwards.getParams().getName().equals("Ed25519")) {
             throw FileProblem.INVALID.at(
                     file,
                     "contains a key of type %s, not Ed25519".formatted(key.getAlgorithm()),
-                    "restore the signing key from a copy of the cluster's pki directory");
+                    remedy);
         }
         var point = new byte[Ed25519.PUBLIC_KEY_SIZE];
         Ed25519.generatePublicKey(seed(key), 0, point, 0);

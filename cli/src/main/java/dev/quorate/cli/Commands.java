@@ -34,6 +34,7 @@ import dev.quorate.cli.backup.BackupWindowCommand;
 import dev.quorate.cli.certs.CertsCommand;
 import dev.quorate.cli.certs.CertsIssueCommand;
 import dev.quorate.cli.certs.CertsRenewCommand;
+import dev.quorate.cli.certs.CertsSigningKeyCommand;
 import dev.quorate.cli.certs.CertsStatusCommand;
 import dev.quorate.cli.certs.RotateCaCommand;
 import dev.quorate.cli.cluster.ClusterAdoptCommand;
@@ -333,6 +334,7 @@ final class Commands {
                 new Verb("status", CertsStatusCommand::new),
                 new Verb("renew", CertsRenewCommand::new),
                 new Verb("issue", CertsIssueCommand::new),
+                new Verb("signing-key", CertsSigningKeyCommand::new),
                 new Noun(
                         "rotate-ca",
                         RotateCaCommand::new,

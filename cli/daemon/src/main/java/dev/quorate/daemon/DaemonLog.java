@@ -1,12 +1,28 @@
 package dev.quorate.daemon;
 
+import static java.util.logging.Level.SEVERE;
+import static java.util.logging.Level.WARNING;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.OutputStreamAppender;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.ProgressListener;
 
 import org.slf4j.LoggerFactory;
+
+import java.io.ByteArrayOutputStream;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.logging.Handler;
+import java.util.logging.LogManager;
+import java.util.logging.LogRecord;
+import java.util.logging.SimpleFormatter;
 
 /// Sends the daemon's log to standard error, and limits libraries to warnings.
 public final class DaemonLog {
@@ -15,6 +31,9 @@ public final class DaemonLog {
 
     /// The logger of jetcd's retries. Quorate reports the failed call itself.
     public static final String ETCD_RETRIES = "io.etcd.jetcd.impl";
+
+    /// Warns about every name that does not resolve. Quorate reports the failed call itself.
+    private static final String GRPC_CHANNELS = "io.grpc.internal.ManagedChannelImpl";
 
     private DaemonLog() {}
 
@@ -31,16 +50,89 @@ public final class DaemonLog {
         var lines = new LogLayout(format, stackTraces);
         lines.setContext(context);
         lines.start();
-        var appender = new ConsoleAppender<ILoggingEvent>();
+        var appender = new OutputStreamAppender<ILoggingEvent>();
         appender.setContext(context);
-        appender.setTarget("System.err");
         appender.setEncoder(lines);
+        appender.setOutputStream(new FileOutputStream(FileDescriptor.err));
         appender.start();
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(appender);
         context.getLogger(PROXY_PARSER).setLevel(Level.OFF);
         context.getLogger(ETCD_RETRIES).setLevel(Level.OFF);
+        context.getLogger(GRPC_CHANNELS).setLevel(Level.ERROR);
         context.getLogger("dev.quorate").setLevel(Level.INFO);
+        LogManager.getLogManager().reset();
+        java.util.logging.Logger.getLogger("").addHandler(new JdkLogHandler());
+        if (format == LogFormat.JSON) {
+            var printed = new PrintStream(new PrintedLines(), true, StandardCharsets.UTF_8);
+            System.setOut(printed);
+            System.setErr(printed);
+        }
+    }
+
+    /// Returns a listener that logs the messages that a command would print.
+    public static ProgressListener progress() {
+        var log = LoggerFactory.getLogger(Daemon.class);
+        return new ProgressListener() {
+            @Override
+            public void report(Kind kind, String message) {
+                (kind == Kind.WARNING ? log.atWarn() : log.atInfo()).log(message);
+            }
+
+            @Override
+            public Transfer transfer() {
+                return new Transfer() {
+                    @Override
+                    public void report(Kind kind, String message) {
+                        log.info(message);
+                    }
+
+                    @Override
+                    public void close() {}
+                };
+            }
+        };
+    }
+
+    /// Logs the error that ends the daemon.
+    public static void failed(OperatorException failure) {
+        LoggerFactory.getLogger(Daemon.class)
+                .atError()
+                .addKeyValue("code", failure.code().name())
+                .addKeyValue("next", failure.remedy())
+                .log(failure.problem());
+    }
+
+    /// Forwards the warnings of `java.util.logging`, which gRPC and the JDK use.
+    private static final class JdkLogHandler extends Handler {
+        @Override
+        public void publish(LogRecord record) {
+            int level = record.getLevel().intValue();
+            if (level >= WARNING.intValue()) {
+                var log = LoggerFactory.getLogger(String.valueOf(record.getLoggerName()));
+                (level >= SEVERE.intValue() ? log.atError() : log.atWarn())
+                        .setCause(record.getThrown())
+                        .log(new SimpleFormatter().formatMessage(record));
+            }
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+    }
+
+    /// Logs each line that is printed to a standard stream.
+    private static final class PrintedLines extends ByteArrayOutputStream {
+        @Override
+        public synchronized void flush() {
+            var text = toString(StandardCharsets.UTF_8);
+            if (text.endsWith("\n")) {
+                reset();
+                LoggerFactory.getLogger("stderr").warn(text.stripTrailing());
+            }
+        }
     }
 }

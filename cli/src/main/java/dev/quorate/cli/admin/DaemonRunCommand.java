@@ -2,6 +2,7 @@ package dev.quorate.cli.admin;
 
 import dev.quorate.MonotonicClock;
 import dev.quorate.app.BuildVersion;
+import dev.quorate.app.Errors;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ServerOptions;
@@ -14,11 +15,17 @@ import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.host.ssh.SshConnection;
 
+import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /// Implements `daemon run`.
@@ -33,32 +40,75 @@ import java.util.Optional;
             "It serves the dashboard and the API, which need a login from `quorate ui`, and TLS"
                     + " except on loopback. /metrics, /healthz and /readyz on the same port need"
                     + " neither.",
+            "With --spec and --signing-key, the daemon needs no persistent state. It starts while"
+                + " etcd or the backup store is down, and continues the backups that the same key"
+                + " has signed.",
             "--identity is needed only if backups are encrypted: for drills, and for the"
                 + " dashboard's key sizes and restore plans. Options override those in daemon.yaml."
         },
         footer = {
             "  quorate daemon run",
             "  quorate daemon run --listen 192.0.2.10:7380 --log-format json",
-            "  quorate daemon run --listen 0.0.0.0:7380 --tls-cert server.crt --tls-key server.key"
+            "  quorate daemon run --listen 0.0.0.0:7380 --tls-cert server.crt --tls-key server.key",
+            "  quorate daemon run --spec prod.yaml --signing-key key.pem"
         })
 public final class DaemonRunCommand extends BaseCommand {
     /// Longer than the slowest reconcile step.
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(50);
 
+    @Option(
+            names = "--spec",
+            paramLabel = "FILE",
+            arity = "1..*",
+            description =
+                    "Register the external clusters in these specs at startup. Requires"
+                            + " --signing-key.")
+    private List<Path> specs = List.of();
+
+    @Option(
+            names = "--signing-key",
+            paramLabel = "FILE",
+            description = "With --spec, the key from `certs signing-key` that signs the backups.")
+    private @Nullable Path signingKey;
+
     @Mixin private ServerOptions server;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (specs.isEmpty() != (signingKey == null)) {
+            throw usageError("--spec and --signing-key must be used together");
+        }
         var options = server.or(DaemonConfig.read(app().stateRoot()));
+        var json = options.logFormat().equals(Optional.of("json"));
         // This comes early, because the first logger that is created decides the log format.
         DaemonLog.configure(
-                options.logFormat().equals(Optional.of("json")) ? LogFormat.JSON : LogFormat.TEXT,
+                json ? LogFormat.JSON : LogFormat.TEXT,
                 spec.findOption("--verbose").<Boolean>getValue());
-        var loaded = server.load(options);
+        try {
+            return run(server.load(options));
+        } catch (IOException | RuntimeException problem) {
+            if (!json || problem instanceof ParameterException) {
+                throw problem;
+            }
+            var failure = Errors.toOperatorException(problem);
+            DaemonLog.failed(failure.withRemedy(complete(failure.remedy())));
+            return failure.failure().exitCode();
+        }
+    }
+
+    private int run(ServerOptions.Loaded loaded) throws IOException, InterruptedException {
         var identities = loaded.identities();
-        var terminal = terminal();
+        var progress = DaemonLog.progress();
+        if (signingKey != null) {
+            for (var cluster :
+                    services().adoption().register(specs, signingKey, false, caller(), progress)) {
+                progress.note(
+                        "registered cluster \"%s\" with backups in %s and the signing key %s"
+                                .formatted(cluster.name(), cluster.store(), cluster.signer()));
+            }
+        }
         var home = app().managerState();
-        ClusterReconciler.Binaries binaries = version -> app().binaries(version, terminal);
+        ClusterReconciler.Binaries binaries = version -> app().binaries(version, progress);
         var metrics = new Metrics(BuildVersion.read(), app().clock());
         var daemon =
                 new Daemon(

@@ -10,6 +10,7 @@ import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.SshTarget;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -41,6 +43,9 @@ import java.util.stream.Stream;
                 + " members.",
             "If the store has backups from a manager that was lost, --trust with their fingerprint"
                     + " continues them under a new signing key.",
+            "With -f and --signing-key, the command only registers the cluster, as `daemon run"
+                + " --spec` does. Use it to restore the backups of a pod from another machine, even"
+                + " while etcd is down.",
             "If the command is interrupted, run it again. For an adopted cluster, --ssh adds hosts"
                     + " and copies renewed certificates."
         },
@@ -50,13 +55,28 @@ import java.util.stream.Stream;
             "  quorate cluster adopt prod --endpoints https://192.0.2.11:2379 --cacert ca.crt"
                     + " --cert c.crt --key c.key",
             "  quorate cluster adopt pg --endpoints 192.0.2.21:2379 --user root --password-file"
-                    + " password.txt"
+                    + " password.txt",
+            "  quorate cluster adopt -f prod.yaml --signing-key key.pem"
         })
 public final class ClusterAdoptCommand extends ChangeCommand {
     @Parameters(
             paramLabel = "NAME",
+            arity = "0..1",
             description = "Name for the cluster: up to 57 lowercase letters, digits and hyphens.")
-    private String name = "";
+    private @Nullable String name;
+
+    @Option(
+            names = {"-f", "--file"},
+            paramLabel = "FILE",
+            description =
+                    "Register the cluster in this spec without connecting. Requires --signing-key.")
+    private @Nullable Path file;
+
+    @Option(
+            names = "--signing-key",
+            paramLabel = "FILE",
+            description = "With -f, the key that signs the cluster's backups.")
+    private @Nullable Path signingKey;
 
     @Mixin private ConnectionOptions connection;
     @Mixin private StoreOptions store;
@@ -79,6 +99,52 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (file != null && signingKey != null) {
+            return register(file, signingKey);
+        }
+        if (name == null || file != null || signingKey != null) {
+            throw usageError("pass either NAME, or -f and --signing-key");
+        }
+        return adopt(name);
+    }
+
+    /// Registering must not replace the escrow of the daemon that has the same key.
+    @Override
+    protected boolean changesState() {
+        return file == null && super.changesState();
+    }
+
+    private int register(Path specFile, Path key) throws IOException, InterruptedException {
+        var allowed = "--(file|signing-key|dry-run|yes|no-input|output|verbose)";
+        if (name != null
+                || !spec.commandLine().getParseResult().matchedOptions().stream()
+                        .allMatch(option -> option.longestName().matches(allowed))) {
+            throw usageError("with -f, the name and all settings come from the spec");
+        }
+        var terminal = terminal();
+        var registered =
+                services()
+                        .adoption()
+                        .register(List.of(specFile), key, change.dryRun, caller(), terminal)
+                        .getFirst();
+        var result =
+                change.dryRun
+                        ? "Would register cluster \"%s\". Nothing was changed."
+                        : "Cluster \"%s\" registered; etcd and the backup store were not contacted";
+        terminal.print(
+                registered,
+                output.format,
+                _ -> {
+                    terminal.data(result.formatted(registered.name()));
+                    terminal.data("Signing key: " + registered.signer());
+                });
+        if (!change.dryRun) {
+            terminal.next("quorate backup list -c " + registered.name());
+        }
+        return ExitCode.DONE;
+    }
+
+    private int adopt(String name) throws IOException, InterruptedException {
         List<String> keys;
         try {
             DnsLabel.ofNewCluster(name);

@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -342,6 +343,51 @@ public final class ClusterRegistry {
                                             State.ACTIVE,
                                             "",
                                             true)));
+            return Cluster.open(managerState, state, clock);
+        }
+    }
+
+    /// Registers an external cluster with a given signing key, or replaces its spec. The UID and
+    /// the incarnation depend only on the key and the name, so an empty state directory continues
+    /// the same repository and lineage.
+    public Cluster register(ClusterSpec spec, SigningKey key) throws IOException {
+        var name = spec.name();
+        managerState.sharing().requireSafe(spec);
+        try (var _ = managerState.lock()) {
+            var before = adoptedBefore(name);
+            if (before.isEmpty() && managerState.cluster(name).isPresent()) {
+                throw exists(name);
+            }
+            var state = managerState.newCluster(name);
+            var pki = state.pki();
+            state.changePki(() -> ClusterPki.importSigner(pki, key));
+            var stored = ClusterPki.open(pki).signer().verifyingKey();
+            if (!stored.equals(key.verifyingKey())) {
+                throw ErrorCode.CLUSTER_EXISTS.error(
+                        "cluster \"%s\" is registered with the signing key %s, not %s"
+                                .formatted(name, stored, key.verifyingKey()),
+                        "pass the registered key, or set QUORATE_HOME to an empty directory");
+            }
+            state.write(spec);
+            if (before.isEmpty()) {
+                // Changing this derivation would separate existing clusters from their backups.
+                var seed = "%s/%s".formatted(stored.fingerprint(), name);
+                var uid = UUID.nameUUIDFromBytes(seed.getBytes(StandardCharsets.UTF_8));
+                state.write(KnownMembers.NONE);
+                state.write(
+                        new ClusterRecord(
+                                ClusterRecord.FORMAT,
+                                name,
+                                uid.toString(),
+                                "%s-%016x".formatted(name, uid.getMostSignificantBits()),
+                                clock.instant(),
+                                State.ACTIVE,
+                                "",
+                                true));
+            } else if (before.get().state() == State.DESTROYED) {
+                state.write(KnownMembers.NONE);
+                state.write(before.get().in(State.ACTIVE));
+            }
             return Cluster.open(managerState, state, clock);
         }
     }

@@ -55,6 +55,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -122,6 +123,52 @@ public record AdoptionService(AppContext app) {
         public Outcome(String name, boolean changed) {
             this(name, changed, List.of());
         }
+    }
+
+    /// A cluster that was registered from a spec file.
+    ///
+    /// @param signer the fingerprint of the key that signs the backups
+    public record Registered(String name, String store, String signer) {}
+
+    /// Registers external clusters with a given signing key, without contacting etcd or a store.
+    /// All files are checked first.
+    public List<Registered> register(
+            List<Path> files,
+            Path keyFile,
+            boolean dryRun,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var key = SigningKey.loadGiven(keyFile);
+        var specs = new LinkedHashMap<String, ClusterSpec>();
+        for (var file : files) {
+            var spec = new SpecLoader(app, progress).readAny(file);
+            if (spec.external().isEmpty() || spec.backup().store().isEmpty()) {
+                throw ErrorCode.SPEC_NOT_APPLICABLE.error(
+                        "%s must have spec.external and spec.backup.store to be used with --signing-key"
+                                .formatted(file),
+                        "add the endpoints of an existing cluster and a backup store to the spec");
+            }
+            if (specs.put(spec.name(), spec) != null) {
+                throw ErrorCode.USAGE.error(
+                        "several specs describe cluster \"%s\"".formatted(spec.name()),
+                        "pass one spec for each cluster");
+            }
+        }
+        var registered = new ArrayList<Registered>();
+        for (var spec : specs.values()) {
+            if (!dryRun) {
+                try (var cluster = app.clusters().register(spec, key)) {
+                    record(cluster, "adopt", "registered from a spec file", caller);
+                }
+            }
+            registered.add(
+                    new Registered(
+                            spec.name(),
+                            store(spec) + "/" + spec.name(),
+                            key.verifyingKey().fingerprint()));
+        }
+        return registered;
     }
 
     /// Returns the file in which a password from the environment is saved.

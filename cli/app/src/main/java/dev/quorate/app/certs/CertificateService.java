@@ -14,6 +14,7 @@ import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.SerialNumbers;
+import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.Probes;
@@ -296,5 +297,19 @@ public record CertificateService(AppContext app) {
                         .formatted(member, String.join("; ", skipped)),
                 "quorate certs renew -c %s  # renews the members on the other hosts"
                         .formatted(cluster.name()));
+    }
+
+    /// A signing key that was written to a file.
+    public record NewSigningKey(String file, String fingerprint) {}
+
+    public static NewSigningKey createSigningKey(Path file) throws IOException {
+        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw ErrorCode.ALREADY_EXISTS.error(
+                    "%s already exists, and a signing key is never overwritten".formatted(file),
+                    "pass another file with --out");
+        }
+        var key = SigningKey.create();
+        key.save(file);
+        return new NewSigningKey(file.toString(), key.verifyingKey().fingerprint());
     }
 }
