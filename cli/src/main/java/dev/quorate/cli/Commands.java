@@ -88,6 +88,7 @@ import dev.quorate.cli.member.MemberStopCommand;
 import dev.quorate.cli.member.QuarantineCommand;
 import dev.quorate.cli.member.QuarantineListCommand;
 import dev.quorate.cli.member.QuarantinePurgeCommand;
+import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.restore.DrCommand;
 import dev.quorate.cli.restore.DrDrillCommand;
 import dev.quorate.cli.restore.DrRecoverManagerCommand;
@@ -191,7 +192,10 @@ final class Commands {
     /// suggestions need them.
     private static CommandLine build(Node node, Environment environment, List<String> words) {
         return switch (node) {
-            case Verb verb -> new CommandLine(verb.command().get().in(environment));
+            case Verb verb ->
+                    new CommandLine(verb.command().get().in(environment))
+                            .setDefaultValueProvider(
+                                    IdentityOption.defaults(environment.variables()));
             case Noun noun -> {
                 var line = new CommandLine(noun.command().get());
                 var named =

@@ -2,6 +2,7 @@ package dev.quorate.cli.command;
 
 import dev.quorate.OperatorException;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.manager.plan.RestoreSuggestion;
 
 import picocli.CommandLine;
@@ -61,6 +62,10 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
     /// Returns the remedy with commands that run as printed.
     String complete(String remedy) {
         var identities = given(IDENTITY);
+        var inherited = environment.variables().getOrDefault(IdentityOption.VARIABLE, "");
+        if (identities.isEmpty() && !inherited.isEmpty()) {
+            identities = List.of(IDENTITY, inherited);
+        }
         var completed =
                 identities.isEmpty()
                         ? RestoreSuggestion.withIdentity(remedy, this::encrypted)

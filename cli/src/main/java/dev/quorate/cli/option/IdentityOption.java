@@ -2,21 +2,39 @@ package dev.quorate.cli.option;
 
 import dev.quorate.backup.encryption.AgeIdentities;
 
+import picocli.CommandLine.IDefaultValueProvider;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /// The option that supplies private keys for encrypted backups.
 public final class IdentityOption {
+    public static final String VARIABLE = "QUORATE_IDENTITY";
+
     @Option(
             names = "--identity",
             paramLabel = "FILE",
-            description = "Identity file from age-keygen that decrypts the backups. Repeatable.")
+            description =
+                    "Identity file from age-keygen that decrypts the backups (default:"
+                            + " QUORATE_IDENTITY). Repeatable.")
     private List<Path> files = new ArrayList<>();
+
+    /// Returns the provider that takes this option's default from `QUORATE_IDENTITY`.
+    public static IDefaultValueProvider defaults(Map<String, String> variables) {
+        var file = variables.getOrDefault(VARIABLE, "");
+        return argument ->
+                !file.isEmpty()
+                                && argument instanceof OptionSpec option
+                                && option.longestName().equals("--identity")
+                        ? file
+                        : null;
+    }
 
     public List<Path> files() {
         return List.copyOf(files);

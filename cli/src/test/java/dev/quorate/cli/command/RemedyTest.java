@@ -31,6 +31,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -128,6 +129,29 @@ class RemedyTest {
                         .getLast();
 
         assertThat(command.<BaseCommand>getCommand().complete(remedy)).isEqualTo(completed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', inherited", "--identity given, given"})
+    void identityDefaultsToTheVariable(String options, String file) {
+        var plain = shell.environment();
+        var variables = new HashMap<>(plain.variables());
+        variables.put("QUORATE_IDENTITY", "inherited");
+        var arguments = ("restore undo -c dev " + options).split(" ");
+        var command =
+                Main.commandLine(
+                                new Environment(variables, false, plain.input(), plain.clock()),
+                                arguments)
+                        .parseArgs(arguments)
+                        .asCommandLineList()
+                        .getLast();
+
+        assertThat(command.getCommandSpec().findOption("--identity").<List<Path>>getValue())
+                .containsExactly(Path.of(file));
+        assertThat(
+                        command.<BaseCommand>getCommand()
+                                .complete("quorate dr drill -c dev --identity FILE"))
+                .isEqualTo("quorate dr drill -c dev --identity " + file);
     }
 
     @Test
