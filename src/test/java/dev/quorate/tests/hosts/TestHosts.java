@@ -36,13 +36,7 @@ public final class TestHosts implements AutoCloseable {
     /// Starts the hosts `h1` to `hN` and waits for SSH. Skips the test if this machine cannot run
     /// hosts.
     public static TestHosts start(int count) throws IOException, InterruptedException {
-        var script = new Script(SCRIPT, Map.of());
-        var check = script.run(Path.of("/dev/null"), "check");
-        assumeTrue(check.exitCode() == 0, check.err().strip());
-        var lease = script.builder("lease").redirectError(Redirect.INHERIT).start();
-        var subnet = lease.inputReader().readLine();
-        assertThat(subnet).as("the subnet that hosts.sh has leased").isNotNull();
-        var hosts = new TestHosts(lease, subnet, count);
+        var hosts = lease(new Script(SCRIPT, Map.of()), count);
         try {
             hosts.script.succeed("up", Integer.toString(count));
             return hosts;
@@ -50,6 +44,16 @@ public final class TestHosts implements AutoCloseable {
             hosts.close();
             throw e;
         }
+    }
+
+    /// Runs the `lease` command of a script, which holds a subnet until [#close].
+    static TestHosts lease(Script script, int count) throws IOException {
+        var check = new Script(SCRIPT, Map.of()).run(Path.of("/dev/null"), "check");
+        assumeTrue(check.exitCode() == 0, check.err().strip());
+        var lease = script.builder("lease").redirectError(Redirect.INHERIT).start();
+        var subnet = lease.inputReader().readLine();
+        assertThat(subnet).as("the subnet that %s has leased", script.path()).isNotNull();
+        return new TestHosts(lease, subnet, count);
     }
 
     /// @param number from 1

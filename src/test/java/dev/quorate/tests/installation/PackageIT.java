@@ -226,6 +226,9 @@ class PackageIT {
                             + " /opt/quorate-0.0.0-test/bin/quorate /usr/local/bin/");
 
             host.succeed("test -s /opt/quorate-0.0.0-test/monitoring/quorate.rules.yml");
+            host.upload(directory.resolve("quorate-0.0.0-test-chart.tgz"), "/root/chart.tgz");
+            assertThat(host.succeed("tar -xOf /root/chart.tgz quorate/Chart.yaml"))
+                    .contains("\nversion: 0.0.0-test", "appVersion: 0.0.0-test");
 
             // This user cannot write a startup cache.
             var version = host.ssh("quorate --version").expect(0);

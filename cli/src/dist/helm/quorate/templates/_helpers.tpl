@@ -1,0 +1,78 @@
+{{- define "quorate.name" -}}
+{{- contains "quorate" .Release.Name | ternary .Release.Name (printf "%s-quorate" .Release.Name) -}}
+{{- end }}
+
+{{- define "quorate.cluster" -}}
+{{- .Values.cluster.name | default .Release.Name -}}
+{{- end }}
+
+{{- define "quorate.image" -}}
+{{- .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion -}}
+{{- end }}
+
+{{- define "quorate.selector" -}}
+app.kubernetes.io/name: quorate
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "quorate.labels" -}}
+{{ include "quorate.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* The metadata of an object that has the release's name. It ends with the labels, so that more can follow. */}}
+{{- define "quorate.metadata" -}}
+metadata:
+  name: {{ include "quorate.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+{{- end }}
+
+{{/* The user's spec, completed with the mode's defaults and the paths of the mounted credentials. */}}
+{{- define "quorate.spec" -}}
+{{- $spec := deepCopy .Values.cluster.spec }}
+{{- $external := $spec.external | default dict }}
+{{- $etcd := .Values.etcd }}
+{{- $files := dict }}
+{{- if eq .Values.mode "controlPlane" }}
+  {{- $_ := set $external "endpoints" ($external.endpoints | default (list "https://127.0.0.1:2379")) }}
+  {{- $_ := set $external "installation" ($external.installation | default "kubeadm") }}
+  {{- $files = dict "caFile" "ca.crt" "certFile" "healthcheck-client.crt" "keyFile" "healthcheck-client.key" }}
+{{- else if $etcd.tlsSecret }}
+  {{- $files = dict "caFile" $etcd.caKey "certFile" $etcd.certKey "keyFile" $etcd.keyKey }}
+{{- end }}
+{{- range $field, $file := $files }}
+  {{- if $file }}
+    {{- $_ := set $external "tls" (set ($external.tls | default dict) $field (print "/etc/quorate/etcd-tls/" $file)) }}
+  {{- end }}
+{{- end }}
+{{- if $etcd.passwordSecret }}
+  {{- $_ := set $external "auth" (dict "user" $etcd.user "passwordFile" "/etc/quorate/etcd-password/password") }}
+{{- end }}
+{{- with $external.statefulSet }}
+  {{- $_ := merge . (dict "namespace" $.Release.Namespace "image" (include "quorate.image" $)) }}
+{{- end }}
+{{- $_ := set $spec "external" $external }}
+{{- $metadata := dict "name" (include "quorate.cluster" .) }}
+{{- dict "apiVersion" "quorate.dev/v1" "kind" "EtcdCluster" "metadata" $metadata "spec" $spec | toYaml }}
+{{- end }}
+
+{{/* The options that let a command without a state directory read the store. */}}
+{{- define "quorate.storeOptions" -}}
+--store {{ .Values.cluster.spec.backup.store }}
+{{- with .Values.cluster.spec.backup.s3 }}
+  {{- with .endpoint }} --s3-endpoint {{ . }}{{ end }}
+  {{- with .region }} --s3-region {{ . }}{{ end }}
+  {{- if .pathStyle }} --s3-path-style{{ end }}
+  {{- if .caFile }} --s3-ca {{ base .caFile }}{{ end }}
+  {{- with .profile }} --s3-profile {{ . }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* Not empty if new backups are encrypted. */}}
+{{- define "quorate.encrypted" -}}
+{{- $encryption := dig "backup" "encryption" dict .Values.cluster.spec }}
+{{- if and $encryption.recipients (dig "enabled" true $encryption) }}true{{ end }}
+{{- end }}

@@ -1,0 +1,107 @@
+{{/* The fields that the daemon's pod shares with the test's pod, except for the volume "state". */}}
+{{- define "quorate.pod" -}}
+{{- $controlPlane := eq .Values.mode "controlPlane" -}}
+serviceAccountName: {{ include "quorate.name" . }}
+# Service links would set variables such as QUORATE_PORT.
+enableServiceLinks: false
+{{- range $field, $value := pick .Values "imagePullSecrets" "affinity" "priorityClassName" }}
+{{- if $value }}
+{{ $field }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+securityContext:
+  seccompProfile: {type: RuntimeDefault}
+  {{- if $controlPlane }}
+  # Only root can read the node's client key.
+  runAsUser: 0
+  runAsGroup: 0
+  {{- else }}
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  # Otherwise each start would make the private files on a persistent volume readable by the group.
+  fsGroupChangePolicy: OnRootMismatch
+  {{- end }}
+{{- $nodes := deepCopy .Values.nodeSelector }}
+{{- if $controlPlane }}
+{{- $_ := set $nodes "node-role.kubernetes.io/control-plane" "" }}
+hostNetwork: true
+# The node's resolver works while the cluster's DNS is down.
+dnsPolicy: Default
+{{- end }}
+nodeSelector: {{ toJson $nodes }}
+tolerations:
+  {{- range list "not-ready" "unreachable" }}
+  - {key: node.kubernetes.io/{{ . }}, operator: Exists, effect: NoExecute, tolerationSeconds: {{ int $.Values.lostNodeSeconds }}}
+  {{- end }}
+  {{- if $controlPlane }}
+  - {key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}
+  {{- end }}
+  {{- range .Values.tolerations }}
+  - {{ toJson . }}
+  {{- end }}
+volumes:
+  - {name: cache, emptyDir: {}}
+  - {name: tmp, emptyDir: {}}
+  - {name: spec, configMap: {name: {{ include "quorate.name" . }}}}
+  - {name: signing-key, secret: {secretName: {{ include "quorate.keySecret" . | quote }}, items: [{key: key.pem, path: key.pem}]}}
+  {{- with .Values.etcd }}
+  {{- if .tlsSecret }}
+  - name: etcd-tls
+    secret:
+      secretName: {{ .tlsSecret | quote }}
+      items:
+        {{- range list .caKey .certKey .keyKey | compact | uniq }}
+        - {key: {{ quote . }}, path: {{ quote . }}}
+        {{- end }}
+  {{- end }}
+  {{- if .passwordSecret }}
+  - {name: etcd-password, secret: {secretName: {{ .passwordSecret | quote }}, items: [{key: {{ .passwordKey | quote }}, path: password}]}}
+  {{- end }}
+  {{- end }}
+  {{- if $controlPlane }}
+  # The directory also has the CA's key, so each file is mounted separately.
+  {{- range list "ca.crt" "healthcheck-client.crt" "healthcheck-client.key" }}
+  - {name: {{ replace "." "-" . }}, hostPath: {type: File, path: {{ printf "%s/%s" $.Values.controlPlane.certificatesDir . | quote }}}}
+  {{- end }}
+  {{- end }}
+  {{- range .Values.extraVolumes }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{/* The fields that both containers share. They end with the mounts, so that more can follow. */}}
+{{- define "quorate.container" -}}
+image: {{ include "quorate.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+resources: {{ toJson .Values.resources }}
+{{- with .Values.store.existingSecret }}
+envFrom: [{secretRef: {name: {{ quote . }}}}]
+{{- end }}
+volumeMounts:
+  - {name: state, mountPath: /var/lib/quorate}
+  - {name: cache, mountPath: /var/cache/quorate}
+  - {name: tmp, mountPath: /tmp}
+  - {name: spec, mountPath: /etc/quorate/spec, readOnly: true}
+  - {name: signing-key, mountPath: /etc/quorate/signing-key, readOnly: true}
+  {{- if .Values.etcd.tlsSecret }}
+  - {name: etcd-tls, mountPath: /etc/quorate/etcd-tls, readOnly: true}
+  {{- end }}
+  {{- if .Values.etcd.passwordSecret }}
+  - {name: etcd-password, mountPath: /etc/quorate/etcd-password, readOnly: true}
+  {{- end }}
+  {{- if eq .Values.mode "controlPlane" }}
+  {{- range list "ca.crt" "healthcheck-client.crt" "healthcheck-client.key" }}
+  - {name: {{ replace "." "-" . }}, mountPath: /etc/quorate/etcd-tls/{{ . }}, readOnly: true}
+  {{- end }}
+  {{- end }}
+  {{- range .Values.extraVolumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}

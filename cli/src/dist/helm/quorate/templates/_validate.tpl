@@ -1,0 +1,61 @@
+{{/* Fails with every problem that values.schema.json cannot express. */}}
+{{- define "quorate.validate" -}}
+{{- $spec := .Values.cluster.spec }}
+{{- $etcd := .Values.etcd }}
+{{- $endpoints := dig "external" "endpoints" list $spec }}
+{{- $problems := list }}
+
+{{- if not (regexMatch "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$" (include "quorate.cluster" .)) }}
+  {{- $problems = append $problems "cluster.name: required, because the release's name is not a valid cluster name" }}
+{{- end }}
+
+{{- $store := dig "backup" "store" "" $spec }}
+{{- if not $store }}
+  {{- $problems = append $problems "cluster.spec.backup.store: required, for example s3://etcd-backups" }}
+{{- end }}
+{{- range $value, $url := dict "store" $store "secondary.store" (dig "backup" "secondary" "store" "" $spec) }}
+  {{- $durable := not (hasPrefix "file://" $url) }}
+  {{- range $.Values.extraVolumeMounts }}
+    {{- $durable = or $durable (hasPrefix (printf "file://%s/" (clean .mountPath)) (print $url "/")) }}
+  {{- end }}
+  {{- if not $durable }}
+    {{- $problems = append $problems (printf "cluster.spec.backup.%s: %s would be deleted with the pod; use s3://, or a directory in extraVolumeMounts" $value $url) }}
+  {{- end }}
+{{- end }}
+
+{{- if eq .Values.mode "controlPlane" }}
+  {{- if not (include "quorate.encrypted" .) }}
+    {{- $problems = append $problems "cluster.spec.backup.encryption.recipients: required in controlPlane mode, because the backups contain every Secret; create a key with age-keygen" }}
+  {{- end }}
+  {{- $unsupported := dict "etcd.tlsSecret" $etcd.tlsSecret "networkPolicy.enabled" .Values.networkPolicy.enabled }}
+  {{- range $value, $given := set $unsupported "cluster.spec.external.statefulSet" (dig "external" "statefulSet" dict $spec) }}
+    {{- if $given }}
+      {{- $problems = append $problems (printf "%s: not allowed in controlPlane mode" $value) }}
+    {{- end }}
+  {{- end }}
+{{- else if not $endpoints }}
+  {{- $problems = append $problems "cluster.spec.external.endpoints: required, for example {http://etcd.milvus.svc:2379}" }}
+{{- end }}
+
+{{- $plain := contains "http://" (join "," $endpoints) }}
+{{- if and $plain (or $etcd.tlsSecret (eq .Values.mode "controlPlane") (contains "https://" (join "," $endpoints))) }}
+  {{- $problems = append $problems "cluster.spec.external.endpoints: with TLS, every endpoint must start with https://" }}
+{{- end }}
+{{- if ne (empty $etcd.certKey) (empty $etcd.keyKey) }}
+  {{- $problems = append $problems "etcd.certKey and etcd.keyKey: set both or neither" }}
+{{- end }}
+{{- if and $etcd.tlsSecret (not (or $etcd.caKey $etcd.certKey)) }}
+  {{- $problems = append $problems "etcd.tlsSecret: needs etcd.caKey or etcd.certKey" }}
+{{- end }}
+
+{{- if and .Values.rbac.restoreStatefulSet (not (dig "external" "statefulSet" "name" "" $spec)) }}
+  {{- $problems = append $problems "cluster.spec.external.statefulSet.name: required with rbac.restoreStatefulSet" }}
+{{- end }}
+{{- if and $spec.drills (dig "drills" "enabled" true $spec) (include "quorate.encrypted" .) (not .Values.identity.existingSecret) }}
+  {{- $problems = append $problems "identity.existingSecret: required, because cluster.spec.drills must decrypt the backups" }}
+{{- end }}
+
+{{- if $problems }}
+  {{- fail (printf "invalid values:\n- %s" (join "\n- " $problems)) }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,58 @@
+{{- $name := include "quorate.name" . }}
+{{- /* The roles are outside the release's namespace, where the release's name alone is not unique. */}}
+{{- $role := printf "%s:%s" .Release.Namespace $name -}}
+apiVersion: v1
+kind: ServiceAccount
+{{ include "quorate.metadata" . }}
+  annotations: {{ toJson .Values.serviceAccount.annotations }}
+automountServiceAccountToken: false
+{{- if .Values.rbac.restoreStatefulSet }}
+{{- $statefulSet := dig "external" "statefulSet" dict .Values.cluster.spec }}
+{{- $namespace := $statefulSet.namespace | default .Release.Namespace }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $role }}:restore-statefulset
+  namespace: {{ quote $namespace }}
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ quote $statefulSet.name }}], verbs: [get, patch]}
+  - {apiGroups: [""], resources: [pods], verbs: [get, list]}
+  - {apiGroups: [""], resources: [pods/exec], verbs: [get, create]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims, configmaps], verbs: [get]}
+  - {apiGroups: [batch], resources: [jobs], verbs: [get, list, create, delete]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $role }}:restore-statefulset
+  namespace: {{ quote $namespace }}
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "{{ $role }}:restore-statefulset"}
+subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }}}]
+{{- end }}
+{{- if .Values.rbac.restoreObjects }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $role }}:restore-objects
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+rules:
+  - {apiGroups: ["*"], resources: ["*"], verbs: [get, create, patch]}
+  # A namespace's Roles and RoleBindings may grant rights that this account lacks.
+  - {apiGroups: [rbac.authorization.k8s.io], resources: [roles, clusterroles], verbs: [bind, escalate]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $role }}:restore-objects
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "{{ $role }}:restore-objects"}
+subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }}}]
+{{- end }}
