@@ -68,7 +68,9 @@ public record Schedule(
 
     /// Returns the time up to which all slots are completed or not required.
     private Instant base(Instant now) {
-        return Stream.of(Optional.of(createdAt), pauseState.resumedAt(), status.completedSlot())
+        // A run that is known from the backup store precedes the registration of the cluster.
+        var start = status.completedSlot().filter(createdAt::isAfter).orElse(createdAt);
+        return Stream.of(Optional.of(start), pauseState.resumedAt(), status.completedSlot())
                 .flatMap(Optional::stream)
                 .filter(time -> !time.isAfter(now.plus(CLOCK_BACK_MAX)))
                 .max(Comparator.naturalOrder())

@@ -7,6 +7,7 @@ import dev.quorate.manager.state.StateStamp;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,14 @@ public record ScheduleRecords(StoredClusterState state) {
 
     void write(JobType kind, ScheduleStatus status) throws IOException {
         statusFile(kind).write(status);
+    }
+
+    /// Records a run from before this state directory, unless the job has run since. This needs no
+    /// lock: at worst, a job that has just finished runs again.
+    public void recordEarlierRun(JobType kind, Instant at) throws IOException {
+        if (at.isBefore(state.record().createdAt()) && status(kind).equals(ScheduleStatus.NEW)) {
+            write(kind, ScheduleStatus.withoutRuns(Optional.of(at)));
+        }
     }
 
     SchedulePause pauseState(JobType kind) throws IOException {

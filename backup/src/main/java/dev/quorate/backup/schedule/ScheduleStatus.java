@@ -29,17 +29,7 @@ public record ScheduleStatus(
         Optional<Problem> problem) {
     public static final int FORMAT = 1;
 
-    public static final ScheduleStatus NEW =
-            new ScheduleStatus(
-                    FORMAT,
-                    Optional.empty(),
-                    Optional.empty(),
-                    0,
-                    0L,
-                    "",
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty());
+    public static final ScheduleStatus NEW = withoutRuns(Optional.empty());
 
     /// An attempt in progress.
     ///
@@ -59,6 +49,19 @@ public record ScheduleStatus(
     ///
     /// @param remedy a suggested command; may be empty
     public record Problem(Instant slot, Instant at, String text, String remedy) {}
+
+    static ScheduleStatus withoutRuns(Optional<Instant> completedSlot) {
+        return new ScheduleStatus(
+                FORMAT,
+                completedSlot,
+                Optional.empty(),
+                0,
+                0L,
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
+    }
 
     public ScheduleStatus started(Instant slot, Instant now) {
         return new ScheduleStatus(

@@ -34,6 +34,13 @@ class ScheduleTest {
     }
 
     @Test
+    void runFromBeforeTheRegistrationDecidesWhatIsDue() {
+        assertThat(hourly(done("10:05")).at(time("10:45"))).isEqualTo(new Later(time("11:00")));
+        assertThat(hourly(done("09:05")).at(time("10:45")))
+                .isEqualTo(new Now(time("10:00"), Reason.CATCH_UP));
+    }
+
+    @Test
     void completedSlotIsNotDueAgain() {
         assertThat(hourly(done("11:00")).at(time("11:00").plusSeconds(3)))
                 .isEqualTo(new Later(time("12:00")));

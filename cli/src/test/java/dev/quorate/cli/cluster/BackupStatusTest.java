@@ -12,12 +12,16 @@ import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.host.local.ProcessStart;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,6 +75,34 @@ class BackupStatusTest {
                     .startsWith(
                             "s3://etcd-backups/dev, encrypted; last " + (suspect ? "5h" : "5m"));
         }
+    }
+
+    @Test
+    void rpoOfAnExternalClusterCountsFromABackupBeforeItsRegistration() {
+        var now = Instant.parse("2026-03-01T12:00:00Z");
+        var taken = now.minus(Duration.ofHours(5));
+        var access =
+                new ExternalSpec(
+                        List.of(URI.create("http://127.0.0.1:2379")),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        ExternalSpec.Installation.OTHER,
+                        List.of());
+        var recovery =
+                new BackupStatus(
+                        new AdoptedSpec("prod", access, SpecReader.defaults().policies()),
+                        now,
+                        true,
+                        Optional.of(new RepositorySummary.Newest("id", 7, taken, "hashkv", taken)),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        now);
+
+        assertThat(recovery.rpo()).hasHours(5);
     }
 
     /// An archiver that starts during a store outage does not know where to resume.

@@ -224,10 +224,12 @@ public record AutomationService(
             var last =
                     StoreInventory.read(state)
                             .filter(each -> each.store().equals(store.address().identity()));
-            if (last.isPresent()
-                    && (Duration.between(last.get().at(), clock.instant()).abs().toHours() > 0
+            // A new pod must list its backups even while etcd is down.
+            if (last.isEmpty()
+                    ? cluster.isExternal()
+                    : Duration.between(last.get().at(), clock.instant()).abs().toHours() > 0
                             || (last.get().loss().isEmpty()
-                                    && last.get().newestChanged(store.store())))) {
+                                    && last.get().newestChanged(store.store()))) {
                 jobs.scan(cluster);
             }
         } catch (IOException | RuntimeException e) {

@@ -1,6 +1,7 @@
 package dev.quorate.app.jobs;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.JobRun;
@@ -8,6 +9,7 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.schedule.ScheduleRunner;
+import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -110,6 +112,11 @@ public final class Jobs {
             return;
         }
         try {
+            if (cluster.isExternal() && StoreInventory.read(cluster.state()).isEmpty()) {
+                try (var store = ClusterStore.open(managerState, cluster)) {
+                    EarlierRuns.record(cluster, store);
+                }
+            }
             var _ = new InventoryService(managerState, cluster, clock).scan();
         } finally {
             scans.release();

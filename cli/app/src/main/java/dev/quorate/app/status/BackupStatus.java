@@ -144,7 +144,10 @@ public record BackupStatus(
     }
 
     private Instant protectedUntil() {
-        return storedUntil().filter(createdAt::isBefore).orElse(createdAt);
+        // An external cluster has writes from before it was registered.
+        return storedUntil()
+                .filter(until -> spec.external().isPresent() || createdAt.isBefore(until))
+                .orElse(createdAt);
     }
 
     /// Returns the time up to which all writes are in the backup store.

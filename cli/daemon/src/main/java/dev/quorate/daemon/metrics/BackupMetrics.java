@@ -146,9 +146,7 @@ record BackupMetrics(ClusterSample sample, Series series) {
 
     private void drill(LatestDrill drill) {
         series.gauge(
-                "quorate_drill_last_timestamp_seconds",
-                "Start time of the last drill run from this state directory",
-                drill.at());
+                "quorate_drill_last_timestamp_seconds", "Start time of the last drill", drill.at());
         series.gauge(
                 "quorate_drill_last_passed",
                 "1 if the last drill passed, 0 if it failed",

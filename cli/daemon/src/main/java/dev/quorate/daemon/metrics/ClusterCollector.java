@@ -65,6 +65,15 @@ public final class ClusterCollector implements ReconcileListener {
 
     private static final Duration START_TIMEOUT = Duration.ofSeconds(3);
 
+    /// A JVM that starts with little CPU time misses the deadlines of its first probes and logins.
+    private static final Duration WARM_UP = Duration.ofSeconds(45);
+
+    private static final Duration SLOW_PROBE = Duration.ofSeconds(5);
+
+    /// Expires early with the first probe that finds a quorum or fails for another reason than
+    /// time.
+    private volatile Deadline warmUp = Deadline.after(WARM_UP);
+
     private final Deadline startup = Deadline.after(START_TIMEOUT);
     private final StoredClusterState state;
     private final InstantSource clock;
@@ -99,6 +108,9 @@ public final class ClusterCollector implements ReconcileListener {
     public void observed(ClusterSpec spec, ClusterView view, Duration took) {
         progressed();
         probeDurations.observe(took.toNanos() / 1e9);
+        if (view.quorum().held() || took.compareTo(SLOW_PROBE) < 0 || spec.external().isEmpty()) {
+            warmUp = Deadline.EXPIRED;
+        }
         // If the doubt lasts, the cluster is reported as not monitored.
         if (read(() -> StatusService.archiveContradicts(state, view), false)) {
             return;
@@ -276,6 +288,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     private Optional<List<Condition>> probedConditions() {
         return lastProbe()
+                .filter(_ -> warmUp.expired())
                 .flatMap(last ->
                         read(
                                 () -> conditions(BackupStatus.of(state, last.spec(), true, clock)),

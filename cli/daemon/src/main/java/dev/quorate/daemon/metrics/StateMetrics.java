@@ -2,6 +2,7 @@ package dev.quorate.daemon.metrics;
 
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.manager.state.JournalCheckpoint;
 import dev.quorate.manager.state.JournalCheckpoint.Total;
 
@@ -24,7 +25,16 @@ record StateMetrics(ClusterSample sample, Series series) {
                                     + " `client`; refreshed every 5 minutes",
                             certificate.notAfter());
         }
-        sample.backup().flatMap(LatestBackup::selectable).ifPresent(this::backup);
+        var latest = sample.backup().flatMap(LatestBackup::selectable);
+        // A new state directory knows its backups only from the store.
+        var listed = sample.stored().summary().flatMap(RepositorySummary::newest);
+        series.gauge(
+                "quorate_backup_last_success_timestamp_seconds",
+                "Creation time of the last snapshot that was uploaded and read back, excluding"
+                        + " suspect snapshots",
+                latest.map(LatestBackup::takenAt)
+                        .or(() -> listed.map(RepositorySummary.Newest::takenAt)));
+        latest.ifPresent(this::backup);
         sample.archive().ifPresent(this::archive);
         var compacted =
                 Stream.concat(
@@ -64,11 +74,6 @@ record StateMetrics(ClusterSample sample, Series series) {
     }
 
     private void backup(LatestBackup latest) {
-        series.gauge(
-                "quorate_backup_last_success_timestamp_seconds",
-                "Creation time of the last snapshot that was uploaded and read back, excluding"
-                        + " suspect snapshots",
-                latest.takenAt());
         series.gauge(
                 "quorate_backup_last_revision",
                 "Revision of the last successful snapshot",

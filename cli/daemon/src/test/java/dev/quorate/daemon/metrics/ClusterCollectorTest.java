@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.Condition.Type;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 
@@ -12,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,6 +73,28 @@ class ClusterCollectorTest {
         assertThat(collector.sample(Optional.empty()).conditions().orElseThrow())
                 .extracting(Condition::type)
                 .containsExactly(Type.NOT_MONITORED);
+    }
+
+    @Test
+    void distrustsOnlyTheFirstSlowProbesOfAnExternalCluster() {
+        var access =
+                new ExternalSpec(
+                        List.of(URI.create("http://127.0.0.1:2379")),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        ExternalSpec.Installation.OTHER,
+                        List.of());
+        var spec = new AdoptedSpec("dev", access, cluster.spec().policies());
+        var timedOut = Duration.ofSeconds(10);
+        collector = new Metrics("1", () -> now).register(cluster.state());
+
+        collector.observed(spec, cluster.view(1), timedOut);
+        assertThat(collector.conditions(List.of())).isEmpty();
+
+        collector.observed(spec, cluster.view(3), timedOut);
+        collector.observed(spec, cluster.view(1), timedOut);
+        assertThat(after(2)).contains(Type.QUORUM_LOST);
     }
 
     @Test

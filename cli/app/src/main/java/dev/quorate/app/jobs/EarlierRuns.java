@@ -1,0 +1,73 @@
+package dev.quorate.app.jobs;
+
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.DrillRecords;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.restore.drill.LatestDrill;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Derives the last run of each job from the backup store, for a cluster in a new state directory.
+/// Jobs that were missed while no daemon ran then become due.
+///
+/// Retention and defragmentation leave no record in the store, so they wait for their next slot.
+final class EarlierRuns {
+
+    /// Every snapshot is compared with the cluster after its upload. That is no verification job.
+    private static final Duration CAPTURE_CHECK = Duration.ofMinutes(1);
+
+    /// How far to look back for a drill that passed.
+    private static final int DRILLS_MAX = 10;
+
+    private EarlierRuns() {}
+
+    static void record(Cluster cluster, ClusterStore store) throws IOException {
+        var key = cluster.pki().signer().verifyingKey();
+        var records = new ScheduleRecords(cluster.state());
+        var backups =
+                store.repository().catalog().backups().stream()
+                        .filter(backup -> backup.selectable(key))
+                        .toList();
+        var taken = backups.stream().map(backup -> backup.manifest().takenAt()).sorted().toList();
+        if (taken.isEmpty()) {
+            // Without an archiver, nothing else takes the first snapshot.
+            if (cluster.spec().backup().archive().isEmpty()) {
+                records.recordEarlierRun(JobType.SNAPSHOT, Instant.EPOCH);
+            }
+            return;
+        }
+        records.recordEarlierRun(JobType.SNAPSHOT, taken.getLast());
+        records.recordEarlierRun(
+                JobType.VERIFICATION,
+                verifications(backups).max(Comparator.naturalOrder()).orElse(taken.getFirst()));
+        var drills = DrillRecords.open(store.store(), cluster.name()).newest(key, DRILLS_MAX);
+        records.recordEarlierRun(
+                JobType.DRILL, drills.isEmpty() ? taken.getFirst() : drills.getFirst().at());
+        if (LatestDrill.read(cluster.state()).isEmpty()) {
+            for (var drill : drills.reversed()) {
+                LatestDrill.write(cluster.state(), drill);
+            }
+        }
+    }
+
+    private static Stream<Instant> verifications(List<Backup> backups) {
+        return backups.stream()
+                .flatMap(backup ->
+                        backup.verifications().stream()
+                                .filter(record -> record.level() != VerificationLevel.RESTORED)
+                                .map(VerificationRecord::at)
+                                .filter(
+                                        backup.manifest().verifiedAt().plus(CAPTURE_CHECK)
+                                                ::isBefore));
+    }
+}
