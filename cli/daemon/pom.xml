@@ -19,6 +19,11 @@
             <artifactId>quorate-app</artifactId>
             <version>${project.version}</version>
         </dependency>
+        <!-- Forwards java.util.logging, which gRPC and the JDK use, to the daemon's log. -->
+        <dependency>
+            <groupId>org.slf4j</groupId>
+            <artifactId>jul-to-slf4j</artifactId>
+        </dependency>
         <!-- Logging for the daemon, as text or JSON. Other commands use slf4j-simple, which starts faster. -->
         <dependency>
             <groupId>ch.qos.logback</groupId>

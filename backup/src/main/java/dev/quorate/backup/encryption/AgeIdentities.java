@@ -38,7 +38,16 @@ public final class AgeIdentities {
     private final List<RecipientStanzaReader> keys;
     private final List<String> texts;
 
+    /// The files that are read again for each use.
+    private final List<Path> followed;
+
     private AgeIdentities(List<RecipientStanzaReader> keys, List<String> texts) {
+        this(keys, texts, List.of());
+    }
+
+    private AgeIdentities(
+            List<RecipientStanzaReader> keys, List<String> texts, List<Path> followed) {
+        this.followed = followed;
         this.texts = List.copyOf(texts);
         this.keys = List.copyOf(keys);
     }
@@ -55,6 +64,21 @@ public final class AgeIdentities {
             texts.addAll(identities.texts);
         }
         return new AgeIdentities(keys, texts);
+    }
+
+    /// Like [#read], but a changed file takes effect at the next use.
+    public static AgeIdentities follow(Path... files) throws IOException {
+        var first = read(files);
+        return new AgeIdentities(first.keys, first.texts, List.of(files));
+    }
+
+    /// Falls back to the first content while a file is unusable.
+    private AgeIdentities current() {
+        try {
+            return followed.isEmpty() ? this : read(followed.toArray(Path[]::new));
+        } catch (IOException | OperatorException _) {
+            return this;
+        }
     }
 
     private static AgeIdentities readFile(Path file) throws IOException {
@@ -108,7 +132,7 @@ public final class AgeIdentities {
     public AgeRecipients recipients() {
         var recipients = new ArrayList<String>();
         try {
-            for (var text : texts) {
+            for (var text : current().texts) {
                 var identity =
                         new SecretKeySpec(text.getBytes(StandardCharsets.US_ASCII), "X25519");
                 recipients.add(new X25519KeyFactory().translateKey(identity).toString());
@@ -146,7 +170,7 @@ public final class AgeIdentities {
         try {
             var decrypted =
                     new StandardDecryptingChannelFactory()
-                            .newDecryptingChannel(Channels.newChannel(encrypted), keys);
+                            .newDecryptingChannel(Channels.newChannel(encrypted), current().keys);
             return new DecryptingStream(Channels.newInputStream(decrypted));
         } catch (UnsupportedRecipientStanzaException others) {
             throw new DecryptionException(

@@ -48,6 +48,20 @@ class AgeEncryptionTest {
     }
 
     @Test
+    void followsAReplacedIdentityFile() throws Exception {
+        var file = Files.writeString(directory.resolve("followed.txt"), ANNE_IDENTITY);
+        var identities = AgeIdentities.follow(file);
+
+        Files.writeString(file, BEN_IDENTITY);
+        assertThat(identities.opens(List.of(BEN))).isTrue();
+        assertThat(identities.decrypt(new ByteArrayInputStream(encrypt(plain(100), BEN))))
+                .hasBinaryContent(plain(100));
+
+        Files.delete(file);
+        assertThat(identities.opens(List.of(ANNE))).isTrue();
+    }
+
+    @Test
     void reportsWrongIdentity() throws Exception {
         var encrypted = encrypt(plain(100), ANNE);
 

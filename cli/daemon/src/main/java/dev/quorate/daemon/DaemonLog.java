@@ -1,8 +1,5 @@
 package dev.quorate.daemon;
 
-import static java.util.logging.Level.SEVERE;
-import static java.util.logging.Level.WARNING;
-
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -13,16 +10,13 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
 
 import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.util.logging.Handler;
-import java.util.logging.LogManager;
-import java.util.logging.LogRecord;
-import java.util.logging.SimpleFormatter;
 
 /// Sends the daemon's log to standard error, and limits libraries to warnings.
 public final class DaemonLog {
@@ -62,8 +56,8 @@ public final class DaemonLog {
         context.getLogger(ETCD_RETRIES).setLevel(Level.OFF);
         context.getLogger(GRPC_CHANNELS).setLevel(Level.ERROR);
         context.getLogger("dev.quorate").setLevel(Level.INFO);
-        LogManager.getLogManager().reset();
-        java.util.logging.Logger.getLogger("").addHandler(new JdkLogHandler());
+        SLF4JBridgeHandler.removeHandlersForRootLogger();
+        SLF4JBridgeHandler.install();
         if (format == LogFormat.JSON) {
             var printed = new PrintStream(new PrintedLines(), true, StandardCharsets.UTF_8);
             System.setOut(printed);
@@ -102,26 +96,6 @@ public final class DaemonLog {
                 .addKeyValue("code", failure.code().name())
                 .addKeyValue("next", failure.remedy())
                 .log(failure.problem());
-    }
-
-    /// Forwards the warnings of `java.util.logging`, which gRPC and the JDK use.
-    private static final class JdkLogHandler extends Handler {
-        @Override
-        public void publish(LogRecord record) {
-            int level = record.getLevel().intValue();
-            if (level >= WARNING.intValue()) {
-                var log = LoggerFactory.getLogger(String.valueOf(record.getLoggerName()));
-                (level >= SEVERE.intValue() ? log.atError() : log.atWarn())
-                        .setCause(record.getThrown())
-                        .log(new SimpleFormatter().formatMessage(record));
-            }
-        }
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
     }
 
     /// Logs each line that is printed to a standard stream.

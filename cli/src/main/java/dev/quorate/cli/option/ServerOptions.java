@@ -93,7 +93,7 @@ public final class ServerOptions {
         var tls = options.tls().orElse(null);
         return new Loaded(
                 address,
-                AgeIdentities.read(
+                AgeIdentities.follow(
                         options.identities().stream().map(Path::of).toArray(Path[]::new)),
                 tls == null
                         ? Optional.empty()
