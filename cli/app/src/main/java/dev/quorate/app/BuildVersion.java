@@ -2,11 +2,13 @@ package dev.quorate.app;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.JarURLConnection;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 
 /// The version of this build, as `quorate --version` prints it.
@@ -29,10 +31,12 @@ public final class BuildVersion {
     /// when running from class files.
     public static Optional<Instant> builtAt() throws IOException {
         try {
-            var source = BuildVersion.class.getProtectionDomain().getCodeSource();
-            var jar = Path.of(source.getLocation().toURI());
-            return Files.isRegularFile(jar)
-                    ? Optional.of(Files.getLastModifiedTime(jar).toInstant())
+            // A class has no code source if the jar was moved together with its startup cache.
+            var resource = Objects.requireNonNull(BuildVersion.class.getResource(RESOURCE));
+            return resource.openConnection() instanceof JarURLConnection jar
+                    ? Optional.of(
+                            Files.getLastModifiedTime(Path.of(jar.getJarFileURL().toURI()))
+                                    .toInstant())
                     : Optional.empty();
         } catch (URISyntaxException noFile) {
             return Optional.empty();

@@ -2,6 +2,7 @@ package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.manager.release.Machine;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,6 +13,12 @@ import java.util.Objects;
 
 /// Converts any exception into an error that states its cause and a remedy.
 public final class Errors {
+
+    /// The remedy for a mounted file that the container's user may not access.
+    public static final String CONTAINER_USER =
+            "run the container as the owner of that path: --user UID with Docker, or runAsUser in a"
+                    + " pod";
+
     private Errors() {}
 
     public static OperatorException toOperatorException(Throwable problem) {
@@ -49,8 +56,10 @@ public final class Errors {
                     ErrorCode.IO_ERROR.error(
                             "permission denied: " + denied.getFile(),
                             "Nothing else was changed.",
-                            "run the command as the owner of that path, or set QUORATE_HOME to a"
-                                    + " directory that you own",
+                            Machine.current().container()
+                                    ? CONTAINER_USER
+                                    : "run the command as the owner of that path, or set"
+                                            + " QUORATE_HOME to a directory that you own",
                             denied);
             case FileSystemException file ->
                     ErrorCode.IO_ERROR.error(

@@ -91,7 +91,17 @@ public final class UiCommand extends BaseCommand {
                         "The link works once, within %s."
                                 .formatted(Text.duration(Credentials.LINK_LIFETIME)));
         var url = URI.create(link.url());
-        if (url.getScheme().equals("http")) {
+        var machine = app().machine();
+        if (url.getScheme().equals("http") && machine.container()) {
+            terminal()
+                    .note(
+                            machine.variable("KUBERNETES_SERVICE_HOST").isPresent()
+                                    ? "To open it, first run: kubectl port-forward -n NAMESPACE POD"
+                                            + " "
+                                            + url.getPort()
+                                    : "The link works only if the container uses the host's"
+                                            + " network.");
+        } else if (url.getScheme().equals("http")) {
             // sshd sets this to the client's address and port, then the server's address and port.
             var connection = app().variables().getOrDefault("SSH_CONNECTION", "").split(" ", -1);
             terminal()

@@ -67,8 +67,9 @@ record AdoptionFlow(
         terminal.next(
                 adopted.daemonRunning()
                         ? "quorate cluster status " + spec.name()
-                        : "quorate daemon install  # starts scheduled snapshots and continuous"
-                                + " archiving");
+                        : "quorate daemon %s  # starts scheduled snapshots and continuous archiving"
+                                .formatted(
+                                        service.app().machine().container() ? "run" : "install"));
         return adopted.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.Errors;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.manager.plan.RestoreSuggestion;
@@ -91,7 +92,9 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
     private String repeat(MatchResult phrase) {
         var option = phrase.group(2);
         if (option == null) {
-            return "sudo quorate " + arguments();
+            return environment.app().machine().container()
+                    ? Errors.CONTAINER_USER
+                    : "sudo quorate " + arguments();
         }
         var spec = commandLine.getCommandSpec().findOption(option);
         return spec == null || (spec.arity().max() == 0 && !spec.originalStringValues().isEmpty())

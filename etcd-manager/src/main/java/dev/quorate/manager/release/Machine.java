@@ -38,6 +38,11 @@ public record Machine(
         return userName.equals("root");
     }
 
+    /// Returns whether this is Quorate's image, which has no systemd, apt or sudo.
+    public boolean container() {
+        return variable("QUORATE_CONTAINER").isPresent();
+    }
+
     /// Returns an environment variable. A blank value counts as unset.
     public Optional<String> variable(String name) {
         return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());

@@ -193,6 +193,15 @@ class FindReleaseTest {
     }
 
     @Test
+    void findsAnotherPatchOfTheMinorVersionOnThePath() throws Exception {
+        TestMachine.binaries(bench.path(), "3.6.14");
+
+        assertThat(bench.releases().findMinor(WANTED))
+                .hasValueSatisfying(b -> assertThat(b.version()).hasToString("3.6.14"));
+        assertThat(bench.releases().findMinor(EtcdVersion.parse("3.5.35"))).isEmpty();
+    }
+
+    @Test
     void ignoresRelativePaths() throws Exception {
         bench.with("PATH", ":.:relative:" + bench.path()).with("QUORATE_ETCD_BIN", "relative");
 

@@ -89,8 +89,11 @@ public record AccessService(AppContext app) {
         if (address.url().isEmpty()) {
             throw unavailable(
                     address.problem(),
-                    "quorate daemon install --listen 127.0.0.1:7381  # or restart `daemon run` with"
-                            + " a free loopback port, or with --tls-cert and --tls-key");
+                    (app.machine().container()
+                                    ? "restart `daemon run`"
+                                    : "quorate daemon install --listen 127.0.0.1:7381  # or restart"
+                                            + " `daemon run`")
+                            + " with a free loopback port, or with --tls-cert and --tls-key");
         }
         return address.url();
     }

@@ -144,10 +144,13 @@ public record AdoptionService(AppContext app) {
         for (var file : files) {
             var spec = new SpecLoader(app, progress).readAny(file);
             if (spec.external().isEmpty() || spec.backup().store().isEmpty()) {
-                throw ErrorCode.SPEC_NOT_APPLICABLE.error(
-                        "%s must have spec.external and spec.backup.store to be used with --signing-key"
-                                .formatted(file),
-                        "add the endpoints of an existing cluster and a backup store to the spec");
+                throw ErrorCode.SPEC_NOT_APPLICABLE
+                        .error(
+                                "%s must have spec.external and spec.backup.store to be used with --signing-key"
+                                        .formatted(file),
+                                "add the endpoints of an existing cluster and a backup store to the"
+                                        + " spec")
+                        .as(Failure.BAD_INPUT);
             }
             if (specs.put(spec.name(), spec) != null) {
                 throw ErrorCode.USAGE.error(

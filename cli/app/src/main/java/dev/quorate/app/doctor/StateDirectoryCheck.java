@@ -5,6 +5,7 @@ import dev.quorate.app.host.CheckStatus;
 import dev.quorate.app.host.FsyncLatency;
 import dev.quorate.app.host.HostsCheck;
 import dev.quorate.app.host.Thresholds;
+import dev.quorate.manager.release.Machine;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,7 +77,8 @@ final class StateDirectoryCheck {
             return CheckResult.ok("state directory", stateRoot + ": created on first use", limit);
         }
         var mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(stateRoot));
-        return mode.equals(OWNER_ONLY)
+        // A container cannot change the mode of its volume, and has only one user.
+        return mode.equals(OWNER_ONLY) || Machine.current().container()
                 ? CheckResult.ok("state directory", stateRoot.toString(), limit)
                 : new CheckResult(
                         "state directory",

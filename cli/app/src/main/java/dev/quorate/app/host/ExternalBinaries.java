@@ -38,9 +38,12 @@ public record ExternalBinaries(AppContext app, Cluster cluster) {
         } catch (OperatorException unavailable) {
             return copied(version)
                     .orElseThrow(() ->
-                            unavailable.withRemedy(
-                                    "%s\nquorate etcd copy -c %s  # instead, from a running member"
-                                            .formatted(unavailable.remedy(), cluster.name())));
+                            app.machine().container()
+                                    ? unavailable
+                                    : unavailable.withRemedy(
+                                            "%s\nquorate etcd copy -c %s  # instead, from a running member"
+                                                    .formatted(
+                                                            unavailable.remedy(), cluster.name())));
         }
     }
 

@@ -15,6 +15,7 @@ import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
@@ -48,9 +49,22 @@ public record DrillService(AppContext app, BackupScope scope) {
                 new RebuildOptions(
                         RevisionBump.beyond(sources.highestRevision()),
                         false,
-                        RestorePlanner.backupVersion(point).runnable());
+                        version(RestorePlanner.backupVersion(point).runnable()));
         // A drill must report corruption, not work around it.
         return new Plan(new RestorePlan(point, options), sources.source(target).withoutFallback());
+    }
+
+    /// Returns the version that drills a backup. The image has one release and may be unable to
+    /// download another, and etcd starts on the data of the previous minor version.
+    private EtcdVersion version(EtcdVersion backup) throws IOException, InterruptedException {
+        if (!app.machine().container() || app.releases().findMinor(backup).isPresent()) {
+            return backup;
+        }
+        return app.releases().list().stream()
+                .map(InstalledRelease::version)
+                .filter(other -> other.canStartOnDataFrom(backup) && other.runnable().equals(other))
+                .findFirst()
+                .orElse(backup);
     }
 
     /// Runs a drill with progress for a user. The caller then calls [#record].

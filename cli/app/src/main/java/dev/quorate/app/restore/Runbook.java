@@ -2,6 +2,7 @@ package dev.quorate.app.restore;
 
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -106,7 +107,11 @@ record Runbook(RunbookFacts facts) {
         if (facts.backups().store().orElse(null) instanceof StoreAddress.S3) {
             needed.add(
                     "its credentials in `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY` or in a"
-                        + " profile (`daemon install` keeps a copy in `/etc/quorate/store.env`)");
+                            + " profile"
+                            + (Machine.current().container()
+                                    ? ""
+                                    : " (`daemon install` keeps a copy in"
+                                            + " `/etc/quorate/store.env`)"));
         }
         if (facts.encrypted()) {
             needed.add("the age identity of a recipient in `FILE`");

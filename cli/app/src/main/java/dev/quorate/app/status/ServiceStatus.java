@@ -1,6 +1,7 @@
 package dev.quorate.app.status;
 
 import dev.quorate.Text;
+import dev.quorate.manager.release.Machine;
 
 import java.time.Duration;
 
@@ -9,7 +10,9 @@ import java.time.Duration;
 public record ServiceStatus(String text) {
     /// The remedy for a daemon that is not running.
     public static final String START_DAEMON =
-            "quorate daemon install  # or, without systemd: quorate daemon run";
+            Machine.current().container()
+                    ? "quorate daemon run  # as the command of a container"
+                    : "quorate daemon install  # or, without systemd: quorate daemon run";
 
     private static final String OK = "OK: ";
     private static final String FAILING = "Failing: ";

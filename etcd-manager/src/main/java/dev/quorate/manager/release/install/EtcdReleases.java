@@ -271,11 +271,12 @@ public final class EtcdReleases {
             EtcdVersion version, boolean explicit, ReleaseProgress progress, List<String> reasons)
             throws IOException, InterruptedException {
         var from = new ArrayList<>(sources);
-        if (explicit && !crossPlatform()) {
+        var debian = !crossPlatform() && !machine.container();
+        if (explicit && debian) {
             from.add(new DebianPackages(machine));
         }
         var installed = cache.install(version, from, progress, reasons);
-        if (!explicit && !crossPlatform()) {
+        if (!explicit && debian) {
             reasons.add("Debian packages: tried only by `%s`".formatted(installCommand(version)));
         }
         return installed.orElseThrow(() -> notFound(version, reasons));
@@ -298,10 +299,14 @@ public final class EtcdReleases {
                 "cannot find or install etcd %s for %s:%n  %s"
                         .formatted(version, platform, String.join("%n  ".formatted(), reasons)),
                 "Nothing was installed or changed.",
-                "download %s on another machine and copy it here\n%s --from FILE"
+                "download %s on another machine and copy it here\n%s --from FILE%s"
                         .formatted(
                                 OfficialArchive.archiveName(version, platform),
-                                installCommand(version)));
+                                installCommand(version),
+                                machine.container()
+                                        ? "\nto keep it after a restart, build the image with -Dimage.etcd=%s, or mount the binaries and set QUORATE_ETCD_BIN"
+                                                .formatted(version)
+                                        : ""));
     }
 
     private OperatorException invalidImport(EtcdVersion version, Path from, List<String> reasons) {
