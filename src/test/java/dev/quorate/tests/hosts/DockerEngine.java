@@ -13,6 +13,7 @@ import org.testcontainers.dockerclient.TransportConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 
@@ -45,13 +46,7 @@ public final class DockerEngine implements AutoCloseable {
         var hosts = TestHosts.start(1);
         try {
             var host = hosts.host(1);
-            host.succeed("systemctl mask docker.service docker.socket");
-            host.installPackages("docker.io");
-            host.succeed(
-                    "systemd-run --service-type=notify --property=Delegate=yes dockerd"
-                            + " --iptables=false --ip-masq=false --ip-forward=false"
-                            + " --host=unix:///var/lib/"
-                            + SOCKET);
+            install(host);
             current = host;
             assertThat(DockerClientFactory.instance().getTransportConfig().getDockerHost())
                     .as("the engine that Testcontainers has selected")
@@ -61,6 +56,23 @@ public final class DockerEngine implements AutoCloseable {
             hosts.close();
             throw e;
         }
+    }
+
+    /// Installs and starts Docker on a host, whose `docker` command then uses it.
+    public static void install(TestHost host) {
+        host.succeed("systemctl mask docker.service docker.socket");
+        host.installPackages("docker.io");
+        host.succeed(
+                "systemd-run --service-type=notify --property=Delegate=yes dockerd"
+                        + " --iptables=false --ip-masq=false --ip-forward=false"
+                        + " --host=unix:///run/docker.sock --host=unix:///var/lib/"
+                        + SOCKET);
+    }
+
+    /// Builds Quorate's image from the current jar, with the script of `-Pdist`.
+    public static void buildQuorateImage(String name, Path file) {
+        new Script("cli/src/dist/image", Map.of("QUORATE_JDK", System.getProperty("java.home")))
+                .succeed("--name=" + name, file.toString());
     }
 
     /// Builds and loads an image with etcd, and returns its name.
