@@ -1,7 +1,6 @@
-{{/* The fields that the daemon's pod shares with the test's pod, except for the volume "state". */}}
-{{- define "quorate.pod" -}}
+{{/* Where and as whom every pod runs. */}}
+{{- define "quorate.placement" -}}
 {{- $controlPlane := eq .Values.mode "controlPlane" -}}
-serviceAccountName: {{ include "quorate.name" . }}
 # Service links would set variables such as QUORATE_PORT.
 enableServiceLinks: false
 {{- range $field, $value := pick .Values "imagePullSecrets" "affinity" "priorityClassName" }}
@@ -41,6 +40,13 @@ tolerations:
   {{- range .Values.tolerations }}
   - {{ toJson . }}
   {{- end }}
+{{- end }}
+
+{{/* The fields that the daemon's pod shares with the test's pod. They end with the volumes, except for "state". */}}
+{{- define "quorate.pod" -}}
+{{- $controlPlane := eq .Values.mode "controlPlane" -}}
+serviceAccountName: {{ include "quorate.name" . }}
+{{ include "quorate.placement" . }}
 volumes:
   - {name: cache, emptyDir: {}}
   - {name: tmp, emptyDir: {}}
@@ -71,8 +77,8 @@ volumes:
   {{- end }}
 {{- end }}
 
-{{/* The fields that both containers share. They end with the mounts, so that more can follow. */}}
-{{- define "quorate.container" -}}
+{{/* The fields of every container. */}}
+{{- define "quorate.program" -}}
 image: {{ include "quorate.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
@@ -81,6 +87,11 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
 resources: {{ toJson .Values.resources }}
+{{- end }}
+
+{{/* The fields that the daemon's container shares with the test's. They end with the mounts, so that more can follow. */}}
+{{- define "quorate.container" -}}
+{{ include "quorate.program" . }}
 {{- with .Values.store.existingSecret }}
 envFrom: [{secretRef: {name: {{ quote . }}}}]
 {{- end }}

@@ -108,7 +108,7 @@ class HelmChartTest {
 
         assertThat(objects.stream().map(object -> object.path("kind").asString()))
                 .containsExactlyInAnyOrder(
-                        "ServiceAccount", "Secret", "ConfigMap", "Deployment", "Pod");
+                        "ServiceAccount", "Secret", "ConfigMap", "Deployment", "Pod", "Job");
         assertThat(pods(objects))
                 .extracting(pod -> pod.path("automountServiceAccountToken").asBoolean(true))
                 .containsOnly(false);
@@ -118,7 +118,8 @@ class HelmChartTest {
     void controlPlaneModeMountsNoCaKeyAndListensOnLoopback() {
         var objects = render("-f controlPlane");
 
-        for (var pod : pods(objects)) {
+        assertThat(pods(objects).getLast().findValues("hostPath")).isEmpty();
+        for (var pod : pods(objects).subList(0, 2)) {
             assertThat(pod.findValues("hostPath"))
                     .extracting(volume -> volume.path("path").asString())
                     .containsExactly(
@@ -251,11 +252,12 @@ class HelmChartTest {
                                 .getFirst());
     }
 
-    /// Returns the specs of the daemon's pod and the test's pod.
+    /// Returns the specs of the pods of the daemon, the test and the check.
     private static List<JsonNode> pods(List<JsonNode> objects) {
         return List.of(
                 only(objects, "Deployment").at("/spec/template/spec"),
-                only(objects, "Pod").path("spec"));
+                only(objects, "Pod").path("spec"),
+                only(objects, "Job").at("/spec/template/spec"));
     }
 
     private static ClusterSpec spec(List<JsonNode> objects) {
