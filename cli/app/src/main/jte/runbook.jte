@@ -72,6 +72,8 @@ quorate backup list -c ${name}${book.storeOverride()}
 
 @if(facts.spec().external().isEmpty())
 @template.managed(book)
+@elseif(facts.spec().external().get().statefulSet().isPresent())
+@template.statefulSet(book, facts.spec().external().get().statefulSet().get())
 @else
 @template.external(book)
 @endif

@@ -19,7 +19,7 @@ metadata:
     {{- include "quorate.labels" . | nindent 4 }}
 rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ quote $statefulSet.name }}], verbs: [get, patch]}
-  - {apiGroups: [""], resources: [pods], verbs: [get, list]}
+  - {apiGroups: [""], resources: [pods], verbs: [get, list, delete]}
   - {apiGroups: [""], resources: [pods/exec], verbs: [get, create]}
   - {apiGroups: [""], resources: [persistentvolumeclaims, configmaps], verbs: [get]}
   - {apiGroups: [batch], resources: [jobs], verbs: [get, list, create, delete]}

@@ -56,6 +56,7 @@ public record ArchiverContext(
                 new ArchiverSetup(
                         "uid",
                         lineage,
+                        "",
                         changes,
                         etcd,
                         sources,

@@ -18,6 +18,7 @@ import java.time.InstantSource;
 ///
 /// @param uid the UID of the cluster that must own the repository
 /// @param lineage the lineage in which the cluster was created or restored
+/// @param incarnation the incarnation of that lineage
 /// @param storeIdentity identifies the store behind `backups` and `log`
 /// @param chains provides the encryption settings
 /// @param state has the spool, which one archiver uses at a time
@@ -25,6 +26,7 @@ import java.time.InstantSource;
 public record ArchiverSetup(
         String uid,
         LineageId lineage,
+        String incarnation,
         WatchClient watchClient,
         Etcd etcd,
         WatchSources sources,

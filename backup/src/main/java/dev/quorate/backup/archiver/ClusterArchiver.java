@@ -79,6 +79,7 @@ public final class ClusterArchiver implements AutoCloseable {
                 new ArchiverSetup(
                         record.uid(),
                         lineage,
+                        record.incarnation(),
                         changes,
                         cluster.etcd(),
                         new Members(cluster),

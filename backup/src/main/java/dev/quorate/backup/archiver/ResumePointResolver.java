@@ -125,7 +125,9 @@ final class ResumePointResolver {
     }
 
     private LineageId lineage() throws IOException {
-        return setup.repository().lineages(setup.key().verifyingKey()).current(setup.lineage());
+        return setup.repository()
+                .lineages(setup.key().verifyingKey())
+                .serving(setup.lineage(), setup.incarnation());
     }
 
     private Optional<ChainHash> beforeLast(LogCatalog.Entry entry) throws IOException {

@@ -137,7 +137,9 @@ public final class SnapshotBackup {
         var lineage =
                 repository
                         .lineages(signer.verifyingKey())
-                        .current(LineageId.of(membership.clusterId(), record.incarnation()));
+                        .serving(
+                                LineageId.of(membership.clusterId(), record.incarnation()),
+                                record.incarnation());
         var scratch = ScratchDirectory.at(cluster.state().scratch());
         boolean streaming = ArchiverHeartbeat.follows(cluster.state(), lineage, clock.instant());
         // Read this first, because the archive keeps advancing during the snapshot.
@@ -265,7 +267,17 @@ public final class SnapshotBackup {
                         .filter(before ->
                                 cluster.isExternal() && !before.equals(manifest.lineage()));
         var end = Optional.<CurrentLineage.Point>empty();
+        var restored = false;
         if (replaced.isPresent()) {
+            var lineages = repository.lineages(trusted);
+            var before =
+                    lineages.manifest(replaced.get())
+                            .map(LineageManifest::token)
+                            .orElse(cluster.record().incarnation());
+            restored =
+                    lineages.manifest(manifest.lineage())
+                            .filter(now -> now.first() && now.replaces(before))
+                            .isPresent();
             long revision =
                     Math.max(
                             DataLossHeuristics.newest(earlier(replaced.get()), trusted)
@@ -291,6 +303,7 @@ public final class SnapshotBackup {
                 manifest.lineage(),
                 manifest.revision(),
                 end,
+                restored,
                 manifest.takenAt(),
                 ClusterReconciler.USER);
     }

@@ -9,6 +9,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.spec.value.Incarnations;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -96,9 +97,26 @@ public final class Lineages {
         return at;
     }
 
+    /// Returns the lineage that a running cluster writes to. The in-place restore of a StatefulSet
+    /// keeps the cluster ID, and may have been run from another state directory.
+    ///
+    /// @param first the first lineage of `incarnation` with the cluster's ID
+    /// @param incarnation from the cluster record
+    public LineageId serving(LineageId first, String incarnation) {
+        return current(
+                manifests.stream()
+                        .filter(manifest ->
+                                manifest.first() && manifest.clusterId().equals(first.clusterId()))
+                        .filter(manifest -> manifest.replaces(incarnation))
+                        .max(Comparator.comparing(LineageManifest::token, Incarnations.ORDER))
+                        .map(LineageManifest::lineage)
+                        .orElse(first));
+    }
+
     private static boolean continues(LineageManifest manifest, LineageId parent) {
         return manifest.origin().map(origin -> origin.lineage().equals(parent)).orElse(false)
-                && manifest.lineage().text().startsWith(parent.clusterId());
+                && manifest.lineage().text().startsWith(parent.clusterId())
+                && !manifest.first();
     }
 
     /// Returns a new lineage ID for a cluster that has the same ID but a different history.

@@ -1,4 +1,5 @@
 package dev.quorate.backup.status;
+import dev.quorate.io.Sha256;
 
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
@@ -28,6 +29,7 @@ public final class ChainKeys {
 
     private final StoredClusterState state;
     private final AgeRecipients recipients;
+private Function<LineageId, ChainKey> newKey = _ -> ChainKey.random();
 
     /// @param recipients the age recipients, or none for an unencrypted archive
     public ChainKeys(StoredClusterState state, AgeRecipients recipients) {
@@ -35,10 +37,18 @@ public final class ChainKeys {
         this.recipients = recipients;
     }
 
-    /// Returns the chain keys of a managed cluster.
+    /// Returns the chain keys of a cluster. Those of an external cluster are derived from its signing
+    /// key, which is all the state that a new pod has. Ed25519 signatures are deterministic.
     public static ChainKeys of(Cluster cluster) throws IOException {
-        return new ChainKeys(
-                cluster.state(), new AgeRecipients(cluster.spec().backup().recipients()));
+        var keys = new ChainKeys(cluster.state(), new AgeRecipients(cluster.spec().backup().recipients()));
+        if (cluster.isExternal()) {
+            var signer = cluster.pki().signer();
+            keys.newKey = lineage -> {
+                var purpose = "quorate chain key seed\n%s\n%s".formatted(lineage, String.join("\n", keys.sorted()));
+                return ChainKey.of(Sha256.newDigest().digest(signer.sign(purpose.getBytes(StandardCharsets.UTF_8))));
+            };
+        }
+        return keys;
     }
 
     /// Returns a lookup of the existing keys, regardless of the current recipients. It never
@@ -62,18 +72,18 @@ public final class ChainKeys {
         var directory = directory(state);
         var file = file(directory, lineage);
         if (read(file).isEmpty()) {
-            state.store().changeFiles(state.key(DIRECTORY), () -> create(directory, file));
+            state.store().changeFiles(state.key(DIRECTORY), () -> create(directory, file, newKey.apply(lineage)));
         }
         return new SegmentEncryption(read(file).orElseThrow(), recipients);
     }
 
-    private void create(Path directory, Path file) throws IOException {
+    private void create(Path directory, Path file, ChainKey key) throws IOException {
         // Another manager may have stored a key since the last read.
         if (read(file).isPresent()) {
             return;
         }
         var lines = new ArrayList<String>();
-        lines.add(HEX.formatHex(ChainKey.random().bytes()));
+        lines.add(HEX.formatHex(key.bytes()));
         lines.addAll(sorted());
         DurableFiles.directory(directory);
         DurableFiles.replace(

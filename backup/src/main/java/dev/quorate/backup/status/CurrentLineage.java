@@ -58,12 +58,14 @@ public record CurrentLineage(
     /// changed.
     ///
     /// @param replaced the end of the previous lineage, if the cluster is external
+    /// @param restored whether the store shows that an in-place restore began this lineage
     /// @return the message for the operator if the lineage changed
     public static Optional<String> update(
             StoredClusterState state,
             LineageId lineage,
             long revision,
             Optional<Point> replaced,
+            boolean restored,
             Instant now,
             String user)
             throws IOException {
@@ -74,10 +76,12 @@ public record CurrentLineage(
         // The operator has asked for the first lineage of an in-place restore.
         var record = state.record();
         var expected =
-                record.inPlace().isPresent()
-                        && lineage.isOf(record.incarnation())
-                        && before.filter(old -> new LineageId(old).isOf(record.incarnation()))
-                                .isEmpty();
+                restored
+                        || (record.inPlace().isPresent()
+                                && lineage.isOf(record.incarnation())
+                                && before.filter(old ->
+                                                new LineageId(old).isOf(record.incarnation()))
+                                        .isEmpty());
         var lost =
                 Stream.of(read(state).flatMap(CurrentLineage::lost), replaced)
                         .flatMap(Optional::stream)

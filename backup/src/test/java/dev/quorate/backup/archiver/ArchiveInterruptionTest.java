@@ -78,6 +78,7 @@ class ArchiveInterruptionTest {
                         new ArchiverSetup(
                                 "uid",
                                 LINEAGE,
+                                "",
                                 member(WatchClient.class),
                                 member(Etcd.class),
                                 () -> sources.inOrder(),

@@ -106,6 +106,7 @@ class LeftoverSegmentsTest {
                 new ArchiverSetup(
                         "uid",
                         LINEAGE,
+                        "",
                         neverCalled(WatchClient.class),
                         neverCalled(Etcd.class),
                         List::of,

@@ -96,6 +96,7 @@ class RollbackDetectionTest {
                         new ArchiverSetup(
                                 "uid",
                                 LINEAGE,
+                                "",
                                 members(
                                         WatchClient.class,
                                         (_, method, asked) -> tell(method.getName(), asked)),

@@ -31,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -220,6 +221,32 @@ class PlantedRecordsTest {
                                 .lineages(stored.key.verifyingKey())
                                 .current(StoredCluster.LINEAGE))
                 .isEqualTo(StoredCluster.LINEAGE);
+    }
+
+    @Test
+    void followsOnlyTheNewestTrustedRestoreThatKeptTheClusterId() throws Exception {
+        var first = StoredCluster.LINEAGE;
+        var restored = new ArrayList<LineageId>();
+        for (var token :
+                List.of("prod-g1700000001-a1", "prod-g1700000002-b2", "prod-g1700000003-c3")) {
+            restored.add(LineageId.of(Long.parseUnsignedLong(first.clusterId(), 16), token));
+            stored.backups.openLineage(
+                    new LineageManifest(
+                            restored.getLast(),
+                            token,
+                            first.clusterId(),
+                            Optional.of(new LineageOrigin("prod", first, 5)),
+                            NOON),
+                    restored.size() < 3 ? stored.key : UNTRUSTED_KEY);
+        }
+        var lineages = stored.backups.lineages(stored.key.verifyingKey());
+        var newer = LineageId.of(Long.parseUnsignedLong(first.clusterId(), 16), "d4");
+
+        assertThat(lineages.current(first)).isEqualTo(first);
+        assertThat(lineages.serving(first, "prod-0a")).isEqualTo(restored.get(1));
+        assertThat(lineages.serving(newer, "prod-g1700000004-d4")).isEqualTo(newer);
+        assertThat(lineages.serving(LineageId.of(7, "0a"), "prod-0a"))
+                .isEqualTo(LineageId.of(7, "0a"));
     }
 
     @Test

@@ -62,14 +62,27 @@ public record DataReplacement(
     public static boolean catchUp(
             ClusterState state, TargetReport seen, Reporter hosts, Set<String> backedUp)
             throws IOException, InterruptedException {
-        if (current(state, seen, backedUp).isEmpty()
-                || state.locks().holder(Role.OPERATION).isPresent()) {
+        return current(state, seen, backedUp).isPresent()
+                && update(state, () -> current(state, hosts.report(), backedUp));
+    }
+
+    /// Returns the record to write, if any.
+    public interface Update {
+        Optional<ClusterRecord> next() throws IOException, InterruptedException;
+    }
+
+    /// Changes the record under the operation lock, unless an operation is running.
+    ///
+    /// @return whether the record was changed
+    public static boolean update(ClusterState state, Update update)
+            throws IOException, InterruptedException {
+        if (state.locks().holder(Role.OPERATION).isPresent()) {
             return false;
         }
         try (var held =
                 state.locks()
                         .takeYielding(Role.OPERATION, "update of the cluster record", "quorate")) {
-            var next = current(state, hosts.report(), backedUp);
+            var next = update.next();
             if (next.isPresent()) {
                 held.check();
                 state.write(next.get());

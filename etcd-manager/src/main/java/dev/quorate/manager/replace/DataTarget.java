@@ -13,7 +13,7 @@ import java.util.List;
 
 /// The members whose data is replaced. Every method can be interrupted and called again, also by
 /// another process. `DataTargetContract` tests each implementation.
-public interface DataTarget {
+public interface DataTarget extends AutoCloseable {
     /// Where a replacement puts the new members, and what it does.
     ///
     /// @param unreachable the hosts whose members cannot be stopped
@@ -60,6 +60,10 @@ public interface DataTarget {
     ///
     /// @param target becomes the copy of `member`; only its parent exists
     void fetch(TargetReport.Copy copy, Path target) throws IOException, InterruptedException;
+
+    /// Removes anything that the target has started in order to reach the data.
+    @Override
+    default void close() {}
 
     /// Refuses to stage data on a disk that would fill up under the old member.
     ///

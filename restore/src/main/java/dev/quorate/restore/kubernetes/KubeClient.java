@@ -14,11 +14,13 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.WebSocketHandshakeException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,27 +29,28 @@ public final class KubeClient implements AutoCloseable {
     private static final JsonMapper JSON = new JsonMapper();
 
     /// Longer than the 30s that an admission webhook may take.
-    private static final Duration TIMEOUT = Duration.ofSeconds(70);
+    public static final Duration TIMEOUT = Duration.ofSeconds(70);
 
-    private final Kubeconfig config;
-    private final HttpClient http;
+    private volatile Kubeconfig config;
+    private final Duration timeout;
+private final HttpClient http;
     private boolean written;
 
     /// @param warnings the server's warnings, such as those about unknown fields
-    record Response(int status, JsonNode body, List<String> warnings) {
-        boolean ok() {
+    public record Response(int status, JsonNode body, List<String> warnings) {
+        public boolean ok() {
             return status / 100 == 2;
         }
 
-        boolean notFound() {
+        public boolean notFound() {
             return status == 404;
         }
 
-        boolean alreadyExists() {
+        public boolean alreadyExists() {
             return body.path("reason").asString("").equals("AlreadyExists");
         }
 
-        String message() {
+        public String message() {
             return body.path("message")
                     .asString(
                             "HTTP status "
@@ -57,7 +60,13 @@ public final class KubeClient implements AutoCloseable {
     }
 
     public KubeClient(Kubeconfig config) {
+        this(config, TIMEOUT);
+    }
+
+    /// @param timeout for each request
+    public KubeClient(Kubeconfig config, Duration timeout) {
         this.config = config;
+        this.timeout = timeout;
         this.http =
                 HttpClient.newBuilder()
                         .sslContext(config.tls())
@@ -75,7 +84,7 @@ public final class KubeClient implements AutoCloseable {
     }
 
     /// Returns the path of an object, or of its collection if the name is empty.
-    static String path(String apiVersion, String namespace, String resource, String name) {
+    public static String path(String apiVersion, String namespace, String resource, String name) {
         return (apiVersion.contains("/") ? "/apis" : "/api")
                 + Stream.concat(
                                 Arrays.stream(apiVersion.split("/", 2)),
@@ -92,8 +101,58 @@ public final class KubeClient implements AutoCloseable {
                         .collect(Collectors.joining());
     }
 
-    Response get(String path) throws InterruptedException {
+    public String server() {
+        return config.server();
+    }
+
+    public Response get(String path) throws InterruptedException {
         return send(request(path));
+    }
+
+    /// Sends a request whose effect the caller reports after a failure.
+    ///
+    /// @param method `POST`, `DELETE`, or `PATCH` for a JSON merge patch (RFC 7386)
+    public Response send(String method, String path, JsonNode body) throws InterruptedException {
+        return send(
+                request(path)
+                        .header(
+                                "Content-Type",
+                                method.equals("PATCH")
+                                        ? "application/merge-patch+json"
+                                        : "application/json")
+                        .method(method, HttpRequest.BodyPublishers.ofString(body.toString())));
+    }
+
+    /// Opens a pod's `exec` or `portforward` subresource.
+    ///
+    /// @throws IOException with the server's reason, if it refuses
+    public KubeStream stream(String path, KubeStream.Receiver receiver)
+            throws IOException, InterruptedException {
+        var builder =
+                http.newWebSocketBuilder()
+                        .subprotocols(KubeStream.PROTOCOL)
+                        .connectTimeout(timeout);
+        config.token().ifPresent(token -> builder.header("Authorization", "Bearer " + token));
+        var stream = new KubeStream(receiver);
+        try {
+            builder.buildAsync(
+                            URI.create(config.server().replaceFirst("https", "wss") + path), stream)
+                    .get();
+            return stream;
+        } catch (ExecutionException failed) {
+            throw new IOException(
+                    failed.getCause() instanceof WebSocketHandshakeException refused
+                            ? "HTTP status %d: %s"
+                                    .formatted(
+                                            refused.getResponse().statusCode(),
+                                            String.valueOf(refused.getResponse().body())
+                                                    .strip()
+                                                    .replaceFirst(
+                                                            "(?s).*\"message\": ?\"(.*?)\",.*",
+                                                            "$1"))
+                            : String.valueOf(failed.getCause()),
+                    failed);
+        }
     }
 
     /// @param strict whether an unknown field is an error instead of a warning
@@ -101,38 +160,43 @@ public final class KubeClient implements AutoCloseable {
             throws InterruptedException {
         written |= !dryRun;
         return send(
-                request(
-                                collection
-                                        + "?fieldValidation="
-                                        + (strict ? "Strict" : "Warn")
-                                        + (dryRun ? "&dryRun=All" : ""))
-                        .header("Content-Type", "application/json")
-                        .POST(HttpRequest.BodyPublishers.ofString(object.toString())));
+                "POST",
+                collection
+                        + "?fieldValidation="
+                        + (strict ? "Strict" : "Warn")
+                        + (dryRun ? "&dryRun=All" : ""),
+                object);
     }
 
     /// Applies a JSON merge patch (RFC 7386).
     Response patch(String path, JsonNode patch) throws InterruptedException {
         written = true;
-        return send(
-                request(path)
-                        .header("Content-Type", "application/merge-patch+json")
-                        .method("PATCH", HttpRequest.BodyPublishers.ofString(patch.toString())));
+        return send("PATCH", path, patch);
     }
 
     private HttpRequest.Builder request(String path) {
-        var request =
-                HttpRequest.newBuilder(URI.create(config.server() + path))
-                        .timeout(TIMEOUT)
-                        .header("Accept", "application/json")
-                        .header("User-Agent", "quorate");
-        config.token().ifPresent(token -> request.header("Authorization", "Bearer " + token));
-        return request;
+        return HttpRequest.newBuilder(URI.create(config.server() + path))
+                .timeout(timeout)
+                .header("Accept", "application/json")
+                .header("User-Agent", "quorate");
+    }
+
+    private HttpResponse<String> exchange(HttpRequest.Builder request)
+            throws IOException, InterruptedException {
+        config.token().ifPresent(token -> request.setHeader("Authorization", "Bearer " + token));
+        return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
 
     private Response send(HttpRequest.Builder request) throws InterruptedException {
         HttpResponse<String> response;
         try (var _ = Waiting.on("the Kubernetes API server")) {
-            response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+            response = exchange(request);
+            // Some tokens last only 15 minutes.
+            if (response.statusCode() == 401 && config.token().isPresent()) {
+                var renewed = config.source().read();
+                config = renewed.server().equals(config.server()) ? renewed : config;
+                response = exchange(request);
+            }
         } catch (IOException failed) {
             // The JDK's client gives a refused connection no message.
             throw unavailable(

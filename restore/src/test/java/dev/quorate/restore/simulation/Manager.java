@@ -140,6 +140,7 @@ final class Manager {
                         new ArchiverSetup(
                                 cluster.record().uid(),
                                 LineageId.of(life.clusterId(), cluster.record().incarnation()),
+                                "",
                                 etcd,
                                 etcd,
                                 () ->

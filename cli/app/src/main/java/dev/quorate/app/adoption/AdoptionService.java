@@ -404,6 +404,7 @@ public record AdoptionService(AppContext app) {
                                 lineage.get().lineage(),
                                 Long.MAX_VALUE,
                                 Optional.empty(),
+                                false,
                                 lineage.get().openedAt(),
                                 caller.user());
             }

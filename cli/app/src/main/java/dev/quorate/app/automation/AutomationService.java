@@ -12,6 +12,7 @@ import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.status.DataComparison;
+import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.manager.control.Cluster;
@@ -23,7 +24,6 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.kubeadm.ControlPlaneReport;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -168,7 +168,7 @@ public record AutomationService(
                 // The reconciler does this for a managed cluster.
                 if (state.record().external() && state.record().state() == State.RESTORING) {
                     try (var cluster = open(state)) {
-                        ControlPlaneReport.catchUp(cluster, directory.root());
+                        IncompleteLifecycle.catchUp(cluster, directory.root(), System.getenv());
                     }
                 }
                 new EscrowService(directory, clock)

@@ -45,10 +45,11 @@ record ArchivedState(
         var endpoint = SourceSelector.order(view, cluster.name()).getFirst().endpoint();
         try (var etcd = new GrpcWatchClient(cluster.credentials())) {
             var now = etcd.revision(endpoint, CALL_TIMEOUT);
+            var incarnation = cluster.record().incarnation();
             return find(
                     scope.repository()
                             .lineages(scope.requireTrust())
-                            .current(LineageId.of(now.clusterId(), cluster.record().incarnation())),
+                            .serving(LineageId.of(now.clusterId(), incarnation), incarnation),
                     now.revision(),
                     etcd.auth(endpoint, CALL_TIMEOUT));
         } catch (EtcdException unanswered) {

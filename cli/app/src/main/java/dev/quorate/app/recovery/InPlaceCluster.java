@@ -1,4 +1,5 @@
 package dev.quorate.app.recovery;
+import dev.quorate.restore.kubernetes.KubeClient;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -11,6 +12,8 @@ import dev.quorate.app.host.ExternalBinaries;
 import dev.quorate.app.recovery.InPlacePlanner.Options;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
@@ -20,6 +23,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -29,6 +33,8 @@ import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.kubeadm.ControlPlane;
 import dev.quorate.restore.kubeadm.KubeadmTarget;
+import dev.quorate.restore.statefulset.StatefulSetApi;
+import dev.quorate.restore.statefulset.StatefulSetTarget;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,9 +83,20 @@ record InPlaceCluster(
                         options.timeouts().operation(),
                         options.skipUnreachable(),
                         progress.steps());
+        var statefulSet = spec.external().flatMap(ExternalSpec::statefulSet);
         DataTarget target;
         if (spec instanceof ManagedSpec managed) {
             target = new ManagedTarget(cluster.context(), managed, run);
+        } else if (statefulSet.isPresent()) {
+            var api = StatefulSetApi.connect(statefulSet.get(), app.variables(), KubeClient.TIMEOUT);
+            target =
+                    new StatefulSetTarget(
+                            cluster,
+                            api,
+                            run,
+                            app.clock(),
+                            progress,
+                            id -> openLineage(app, cluster, id));
         } else {
             try (var _ = progress.task("Reading the manifests on the nodes")) {
                 target =
@@ -91,23 +108,66 @@ record InPlaceCluster(
                                 progress);
             }
         }
-        var backedUp =
-                QuorumStarter.hasQuorum(view) ? Set.<String>of() : backedUp(app, cluster, options);
-        var _ = DataReplacement.catchUp(cluster.state(), target.report(), target::report, backedUp);
-        if (cluster.record().state() != State.RESTORING) {
-            refuseIf(IncompleteLifecycle.of(cluster));
+        InPlaceCluster opened = null;
+        try {
+            var backedUp =
+                    QuorumStarter.hasQuorum(view) || statefulSet.isPresent()
+                            ? Set.<String>of()
+                            : backedUp(app, cluster, options);
+            var _ =
+                    DataReplacement.catchUp(
+                            cluster.state(), target.report(), target::report, backedUp);
+            if (cluster.record().state() != State.RESTORING) {
+                refuseIf(IncompleteLifecycle.of(cluster));
+            }
+            opened =
+                    new InPlaceCluster(
+                            service,
+                            cluster,
+                            options,
+                            progress,
+                            target,
+                            found,
+                            cluster.record(),
+                            stored,
+                            spec,
+                            target.version());
+            return opened;
+        } finally {
+            if (opened == null) {
+                target.close();
+            }
         }
-        return new InPlaceCluster(
-                service,
-                cluster,
-                options,
-                progress,
-                target,
-                found,
-                cluster.record(),
-                stored,
-                spec,
-                target.version());
+    }
+
+    /// Names the new lineage before its members start, so that a daemon with another state
+    /// directory continues in it. Such a daemon would otherwise report a rollback. The outage does
+    /// not wait for a slow store.
+    private static void openLineage(AppContext app, Cluster cluster, long clusterId)
+            throws InterruptedException {
+        Runnable open =
+                () -> {
+                    try (var scope =
+                            BackupScope.openForWriting(app, cluster.name(), Optional.empty())) {
+                        var record = cluster.record();
+                        var signer = cluster.pki().signer();
+                        var lineage = LineageId.of(clusterId, record.incarnation());
+                        scope.repository().requireOwner(record.uid(), signer.verifyingKey());
+                        scope.repository()
+                                .openLineage(
+                                        new LineageManifest(
+                                                lineage,
+                                                record.incarnation(),
+                                                lineage.clusterId(),
+                                                LineageOrigin.parse(record.origin()),
+                                                app.clock().instant()),
+                                        signer);
+                    } catch (OperatorException | IOException | InterruptedException failed) {
+                        // The backup after the restore reports the cause.
+                        LOG.debug("cannot open the lineage", failed);
+                    }
+                };
+        var _ = Thread.startVirtualThread(open).join(AppContext.PROBE_TIMEOUT);
     }
 
     /// Returns the replacements that have begun a lineage in the store. The hosts may have lost

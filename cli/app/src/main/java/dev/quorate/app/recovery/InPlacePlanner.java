@@ -98,7 +98,17 @@ public final class InPlacePlanner implements Closeable {
         }
         var view = cluster.observe();
         var layout = cluster.layout(cluster.version());
-        var source = source(target, layout, view.revision());
+        // `now-15m` means a later point when the same command has to start over.
+        var point =
+                LineageOrigin.parse(cluster.record().origin())
+                        .filter(_ -> target.timed() && cluster.restoring())
+                        .filter(_ ->
+                                cluster.record().inPlace().orElseThrow().request().equals(request))
+                        .<RestoreTarget>map(at ->
+                                new RestoreTarget.Revision(
+                                        at.revision(), Optional.of(at.lineage())))
+                        .orElse(target);
+        var source = source(point, layout, view.revision());
         var origin = Restorer.origin(source.preview().inputs().plan());
         return plan(
                 request,
@@ -304,8 +314,10 @@ public final class InPlacePlanner implements Closeable {
 
     @Override
     public void close() throws IOException {
-        while (!resources.isEmpty()) {
-            resources.pop().close();
+        try (var _ = cluster.target()) {
+            while (!resources.isEmpty()) {
+                resources.pop().close();
+            }
         }
     }
 }

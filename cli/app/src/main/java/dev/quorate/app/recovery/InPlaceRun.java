@@ -311,8 +311,8 @@ record InPlaceRun(InPlaceCluster cluster) {
                         .lines()
                         .filter(line ->
                                 line.matches(
-                                        "(quorate (member logs|host (check|trust))|ssh|sudo|rm)"
-                                                + " .*"));
+                                        "(quorate (member logs|host"
+                                                + " (check|trust))|ssh|sudo|rm|kubectl) .*"));
         return failed.withUnchanged(
                         "The restore has not finished, so the cluster may be stopped, and no"
                                 + " backups are taken. The data from before it was not deleted.")

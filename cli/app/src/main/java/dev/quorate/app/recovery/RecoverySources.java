@@ -20,6 +20,7 @@ import dev.quorate.manager.replace.SourceChoice;
 import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.restore.plan.RestoreTarget;
 
@@ -221,9 +222,17 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                                             .filter(lineage -> lineage.isOf(state.incarnation()))
                                             .findFirst())
                             .map(lineages::current);
+            // A daemon may have taken a restored StatefulSet for a successor of the old data.
+            long restoredFrom =
+                    cluster.record()
+                            .inPlace()
+                            .filter(last -> last.previous().equals(state) && last.served() > 0)
+                            .map(InPlace::served)
+                            .orElse(Long.MAX_VALUE);
             var end =
                     RecoveryWindow.of(catalog, scope.log().catalog(), key).newest().stream()
                             .filter(range -> own.equals(Optional.of(range.lineage())))
+                            .filter(range -> range.last() < restoredFrom)
                             .findFirst();
             // The window leaves out a suspect backup, and a restore often follows a mass deletion.
             var saved =

@@ -25,6 +25,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
             throws IOException {
         var external = cluster.spec().external().orElse(null);
         if (external == null
+                || external.statefulSet().isPresent()
                 || (external.installation() == Installation.KUBEADM
                         && !external.hosts().isEmpty())) {
             return Optional.empty();
@@ -65,7 +66,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                 new ManualRestore(
                         lines,
                         refusal(
-                                        "cannot restore cluster \"%s\" in place: it is external (%s), and Quorate automates this only for kubeadm"
+                                        "cannot restore cluster \"%s\" in place: it is external (%s), and Quorate automates this only for kubeadm and StatefulSets"
                                                 .formatted(name, external.installation().label()),
                                         toFile
                                                 + "  # step 1 of the procedure; run the other steps"

@@ -10,8 +10,11 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.kubeadm.ControlPlaneReport;
+import dev.quorate.restore.statefulset.RestoreAnnotation;
 
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 
 /// Explains a cluster whose creation, restore or destruction did not finish. The usual advice for
@@ -24,11 +27,20 @@ public final class IncompleteLifecycle {
         return bootstrap.isPresent() ? bootstrap : unfinishedDestroy(cluster);
     }
 
+    /// Updates the record of an external cluster with the progress of a restore on its hosts.
+    ///
+    /// @param variables the environment, which may name a kubeconfig
+    public static void catchUp(Cluster cluster, Path stateRoot, Map<String, String> variables)
+            throws IOException, InterruptedException {
+        ControlPlaneReport.catchUp(cluster, stateRoot);
+        RestoreAnnotation.catchUp(cluster, variables);
+    }
+
     /// Like [#requireNotRestoring], but first checks whether the restore has finished.
     public static void requireRestored(AppContext app, Cluster cluster)
             throws IOException, InterruptedException {
         if (cluster.record().state() == State.RESTORING) {
-            ControlPlaneReport.catchUp(cluster, app.stateRoot());
+            catchUp(cluster, app.stateRoot(), app.variables());
             var _ = cluster.observe(AppContext.PROBE_TIMEOUT);
             requireNotRestoring(cluster.record());
         }

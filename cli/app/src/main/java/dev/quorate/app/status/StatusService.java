@@ -30,7 +30,6 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.kubeadm.ControlPlaneReport;
 
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +65,7 @@ public record StatusService(AppContext app) {
     private ClusterStatus status(Cluster cluster, Duration timeout)
             throws IOException, InterruptedException {
         AppContext.requireNotDestroyed(cluster);
-        ControlPlaneReport.catchUp(cluster, app.stateRoot());
+        IncompleteLifecycle.catchUp(cluster, app.stateRoot(), app.variables());
         var indexes = cluster.state().appliedIndexes();
         var view = cluster.observeForStatus(timeout, Probes.CONFIRM);
         if (archiveContradicts(cluster.state(), view)) {

@@ -61,7 +61,11 @@ final class ChannelPool implements AutoCloseable {
     }
 
     private ManagedChannel open(Endpoint endpoint) throws EtcdException {
-        var builder = NettyChannelBuilder.forAddress(endpoint.address(), endpoint.port());
+        var route = credentials.route(endpoint);
+        var builder = NettyChannelBuilder.forAddress(route.address(), route.port());
+        if (!route.equals(endpoint)) {
+            builder.overrideAuthority(endpoint.toString());
+        }
         return (credentials.tls()
                         ? builder.sslContext(credentials.context())
                         : builder.usePlaintext())

@@ -9,6 +9,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.StatefulSetSpec;
 
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -19,21 +20,33 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.ServiceLoader;
 
 /// The files for connecting to members. They are read again for each new connection or login, so a
 /// renewed certificate or password needs no restart.
 ///
 /// @param tls false for plain HTTP
 /// @param caFile the CAs that sign the server certificates; empty for the CAs of this machine
+/// @param statefulSet the StatefulSet whose pods may need a [Tunnel]
 public record ClientCredentials(
         boolean tls,
         Optional<Path> caFile,
         Optional<ClientCertificate> client,
-        Optional<Login> login) {
+        Optional<Login> login,
+        Optional<StatefulSetSpec> statefulSet) {
+    /// Creates credentials for direct connections.
+    public ClientCredentials(
+            boolean tls,
+            Optional<Path> caFile,
+            Optional<ClientCertificate> client,
+            Optional<Login> login) {
+        this(tls, caFile, client, login, Optional.empty());
+    }
 
     /// Returns the credentials of an external cluster.
     public static ClientCredentials of(ExternalSpec spec) {
-        return new ClientCredentials(spec.usesTls(), spec.caFile(), spec.client(), spec.login());
+        return new ClientCredentials(
+                spec.usesTls(), spec.caFile(), spec.client(), spec.login(), spec.statefulSet());
     }
 
     /// Returns credentials with a client certificate and no password.
@@ -41,6 +54,32 @@ public record ClientCredentials(
         var client = new ClientCertificate(certFile, keyFile);
         return new ClientCredentials(
                 true, Optional.of(caFile), Optional.of(client), Optional.empty());
+    }
+
+    private Optional<Tunnel> tunnel(Endpoint endpoint) {
+        return statefulSet.flatMap(set ->
+                ServiceLoader.load(Tunnel.class, Tunnel.class.getClassLoader())
+                        .findFirst()
+                        .filter(tunnel -> tunnel.carries(set, endpoint)));
+    }
+
+    /// Returns the address for one new connection to an endpoint.
+    Endpoint route(Endpoint endpoint) throws EtcdException {
+        var tunnel = tunnel(endpoint);
+        try {
+            return tunnel.isEmpty()
+                    ? endpoint
+                    : tunnel.get().open(statefulSet.orElseThrow(), endpoint);
+        } catch (IOException | OperatorException | InterruptedException failed) {
+            if (failed instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            }
+            throw new EtcdException(
+                    EtcdException.Kind.UNREACHABLE,
+                    "%s: cannot forward the port: %s"
+                            .formatted(endpoint, GrpcFailures.reason(failed)),
+                    failed);
+        }
     }
 
     /// Returns a probe that performs handshakes with these credentials.
@@ -57,6 +96,9 @@ public record ClientCredentials(
     /// @throws EtcdException of kind `UNTRUSTED` if TLS is why the endpoint closes connections
     void requireHandshake(Endpoint endpoint, Duration deadline)
             throws EtcdException, InterruptedException {
+        if (tunnel(endpoint).isPresent()) {
+            return;
+        }
         String refusal;
         try {
             var result = handshakes().probe(endpoint.address(), endpoint.port(), deadline);

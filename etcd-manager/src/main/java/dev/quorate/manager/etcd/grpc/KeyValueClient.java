@@ -83,10 +83,17 @@ public final class KeyValueClient implements AutoCloseable {
         var where = endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(","));
         // jetcd's own login reads the password once, and fails if authentication is disabled.
         var login = new PasswordLogin(credentials.login());
+        var route = credentials.route(endpoints.getFirst());
+        var direct = route.equals(endpoints.getFirst());
         var client =
                 Client.builder()
+                        .authority(direct ? null : endpoints.getFirst().toString())
                         // jetcd's `endpoints` does not escape the brackets of IPv6 addresses.
-                        .target("ip:///" + where.replace("[", "%5B").replace("]", "%5D"))
+                        .target(
+                                "ip:///"
+                                        + (direct ? where : route.toString())
+                                                .replace("[", "%5B")
+                                                .replace("]", "%5D"))
                         .sslContext(credentials.tls() ? credentials.context() : null)
                         // By default, a call to a cluster that is down would wait forever.
                         .waitForReady(false)

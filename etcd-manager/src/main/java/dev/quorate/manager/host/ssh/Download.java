@@ -12,15 +12,22 @@ import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 
 /// Unpacks a compressed tar archive that a script has written to its standard output.
-final class Download {
+public final class Download {
     private static final int BUFFER_BYTES = 1 << 16;
 
     private Download() {}
 
-    /// Writes only regular files, and only below `target`, whatever the server sent.
+    /// Unpacks the output of an SSH command.
     static void unpack(Path output, Path target) throws IOException {
+        unpack(output, SshConnection.scriptOutputOffset(output), target);
+    }
+
+    /// Writes only regular files, and only below `target`, whatever the server sent.
+    ///
+    /// @param offset the number of bytes before the archive
+    public static void unpack(Path output, long offset, Path target) throws IOException {
         try (var in = new BufferedInputStream(Files.newInputStream(output))) {
-            in.skipNBytes(SshConnection.scriptOutputOffset(output));
+            in.skipNBytes(offset);
             var tar = new TarArchiveInputStream(new GZIPInputStream(in, BUFFER_BYTES));
             for (var entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
                 if (entry.isFile() && !entry.isSymbolicLink() && !entry.isLink()) {

@@ -21,18 +21,18 @@ import java.util.zip.DeflaterOutputStream;
 /// A file or a directory tree, sent as a compressed tar archive to `receive` in `change.sh`.
 ///
 /// @param name the name of `source` in the archive
-record Upload(Path source, String name, List<Path> files) implements SshConnection.Payload {
+public record Upload(Path source, String name, List<Path> files) implements SshConnection.Payload {
     private static final long BYTES_PER_SECOND_MIN = 100_000;
     private static final int SAMPLE_BYTES = 4 << 20;
 
-    static Upload of(Path source, String name) throws IOException {
+    public static Upload of(Path source, String name) throws IOException {
         try (var tree = Files.walk(source)) {
             return new Upload(source, name, tree.filter(Files::isRegularFile).toList());
         }
     }
 
     /// Returns the input of `sha256sum -c`.
-    String checksums() throws IOException {
+    public String checksums() throws IOException {
         var lines = new StringBuilder();
         for (var file : files) {
             lines.append(Sha256.of(file)).append("  ").append(nameOf(file)).append('\n');

@@ -1,0 +1,211 @@
+package dev.quorate.restore.external;
+
+import dev.quorate.Deadline;
+import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
+import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
+import dev.quorate.Text;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.replace.DataSource;
+import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.JournalEntry.Type;
+import dev.quorate.manager.state.LockManager.HeldLock;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+
+/// Runs and journals the steps that replace the data of an external cluster.
+public final class ExternalSteps {
+    public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+    public static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    public static final Step SWAP =
+            new Step(
+                    Phase.SWAP,
+                    "quarantine the old data and install the restored data",
+                    "Quarantined the old data and installed the restored data");
+
+    private static final String KIND = "restore";
+
+    /// How long to wait for the remaining members once there is a quorum. They may be unreachable
+    /// from this machine.
+    private static final Duration MEMBER_WAIT = Duration.ofSeconds(45);
+
+    private final Cluster cluster;
+    private final ManagedTarget.Options options;
+    private final InstantSource clock;
+    private final NoticeListener notes;
+    private Journal.@Nullable Writer journal;
+
+    /// @param summary the step in a plan
+    /// @param completed the line that is printed after the step
+    public record Step(Phase phase, String summary, String completed) {
+        /// Describes the steps of a phase and of the later ones.
+        public static List<String> from(Phase next, Step... steps) {
+            return List.of(steps).stream()
+                    .filter(step -> step.phase.compareTo(next) >= 0)
+                    .map(Step::summary)
+                    .toList();
+        }
+    }
+
+    /// The work of one step.
+    public interface Action {
+        void run() throws IOException, InterruptedException;
+    }
+
+    /// Work on one member or directory.
+    public interface Each<T> {
+        void run(T item) throws IOException, InterruptedException;
+    }
+
+    /// @param notes receives each finished step, and warnings
+    public ExternalSteps(
+            Cluster cluster,
+            ManagedTarget.Options options,
+            InstantSource clock,
+            NoticeListener notes) {
+        this.cluster = cluster;
+        this.options = options;
+        this.clock = clock;
+        this.notes = notes;
+    }
+
+    /// Refuses data that the members' etcd cannot run. Their owner chooses the version.
+    public void requireVersion(EtcdVersion needed, EtcdVersion running) {
+        if (!needed.equals(running.runnable())) {
+            throw ErrorCode.UNSUPPORTED_VERSION.error(
+                    "cannot restore a backup of etcd %s: the members run etcd %s"
+                            .formatted(needed, running),
+                    "quorate backup list -c %s  # shows the other backups"
+                            .formatted(cluster.name()));
+        }
+    }
+
+    /// Creates a `member` directory on this machine, and deletes it after the upload.
+    public void prepare(
+            DataSource source, String member, List<Peer> peers, String token, Each<Path> upload)
+            throws IOException, InterruptedException {
+        // This name lets the next command delete the directory of a killed one.
+        var work = ScratchDirectory.at(cluster.state().scratch()).newFile();
+        try {
+            upload.run(source.prepare(member, peers, token, work).resolve("member"));
+        } finally {
+            DurableFiles.deleteTree(work);
+        }
+    }
+
+    public void run(Step step, HeldLock lock, Action action)
+            throws IOException, InterruptedException {
+        lock.check();
+        var writer = journal(lock);
+        writer.unplanned(Type.INTENT, step.summary, "", clock.instant());
+        var begun = Stopwatch.start();
+        try {
+            action.run();
+        } catch (OperatorException failed) {
+            writer.unplanned(Type.FAILED, step.summary, failed.problem(), clock.instant());
+            throw failed;
+        }
+        writer.unplanned(Type.DONE, step.summary, "", clock.instant());
+        notes.done("%s (%s)".formatted(step.completed, Text.duration(begun.elapsed())));
+    }
+
+    /// Ends the operation in the journal.
+    public void close(HeldLock lock, String result) throws IOException, InterruptedException {
+        var voters = cluster.observe(PROBE_TIMEOUT).voters();
+        journal(lock)
+                .close(
+                        result,
+                        voters.stream().map(voter -> voter.member().id()).toList(),
+                        clock.instant());
+        journal = null;
+    }
+
+    /// Continues the journal of the restore that is resumed, and closes that of any other.
+    private Journal.Writer journal(HeldLock lock) throws IOException {
+        if (journal != null) {
+            return journal;
+        }
+        var all = cluster.state().journal();
+        var begun = cluster.record().inPlace().orElseThrow().at();
+        for (var open : all.operations()) {
+            if (open.kind().equals(KIND) && !open.closed()) {
+                var writer = all.resume(open, lock.epoch(), options.user());
+                if (!open.openedAt().isBefore(begun)) {
+                    journal = writer;
+                    return writer;
+                }
+                writer.close("superseded by: " + options.command(), clock.instant());
+            }
+        }
+        journal =
+                all.beginUnplanned(
+                        KIND, options.user(), options.command(), lock.epoch(), clock.instant());
+        return journal;
+    }
+
+    /// Waits for the started members. Returns the problem if they have no quorum by the deadline.
+    public Optional<String> awaitMembers(Deadline deadline)
+            throws IOException, InterruptedException {
+        var memberWait = Deadline.after(MEMBER_WAIT);
+        while (true) {
+            var view = cluster.observe(Duration.ofSeconds(2));
+            var silent = view.voters().stream().filter(voter -> !voter.healthy()).toList();
+            if (silent.size() == view.voters().size()) {
+                memberWait = Deadline.after(MEMBER_WAIT);
+            } else if (silent.isEmpty() || memberWait.expired()) {
+                for (var member : silent) {
+                    notes.warning(
+                            "etcd at %s does not respond to this machine, so its data is not verified"
+                                    .formatted(String.join(", ", member.member().peerUrls())));
+                }
+                return Optional.empty();
+            }
+            if (deadline.expired()) {
+                return Optional.of("etcd did not become healthy in time" + view.endpointProblem());
+            }
+            Deadline.pause(POLL_INTERVAL);
+        }
+    }
+
+    /// Runs an action on all items at once, waits for all of them, and throws the first failure.
+    public static <T> void onAll(List<T> items, Each<T> action)
+            throws IOException, InterruptedException {
+        var tasks =
+                items.stream()
+                        .<Callable<T>>map(item ->
+                                () -> {
+                                    action.run(item);
+                                    return item;
+                                })
+                        .toList();
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var result : threads.invokeAll(tasks)) {
+                result.get();
+            }
+        } catch (ExecutionException failed) {
+            switch (failed.getCause()) {
+                case IOException cause -> throw cause;
+                case RuntimeException cause -> throw cause;
+                case null, default -> throw new IllegalStateException(failed);
+            }
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package dev.quorate.restore.external;
+
+import dev.quorate.manager.host.ssh.KubeadmNode.Directory;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.replace.TargetReport;
+import dev.quorate.manager.replace.TargetReport.Activity;
+import dev.quorate.manager.replace.TargetReport.Copy;
+import dev.quorate.manager.replace.TargetReport.Data;
+import dev.quorate.manager.replace.TargetReport.Stage;
+import dev.quorate.manager.spec.value.Incarnations;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The directories of one member of an external cluster.
+///
+/// Only restored data is marked with its incarnation. Other data belongs to the cluster as it was
+/// adopted or as its owner has restored it.
+public record MarkedData(Placement at, Activity activity, List<Directory> directories) {
+    /// @param since the time before which a mark is ignored
+    public static TargetReport report(
+            List<MarkedData> members, ClusterRecord record, Instant since) {
+        var unmarked =
+                record.state() == State.RESTORING
+                        ? record.inPlace().orElseThrow().previous().incarnation()
+                        : record.incarnation();
+        var hosts = new ArrayList<Copy>();
+        var quarantined = new ArrayList<Copy>();
+        var staged = new HashMap<String, String>();
+        for (var member : members) {
+            var inPlace = member.copy("", Stage.EMPTY, Optional.empty());
+            for (var data : member.directories) {
+                var marked = Incarnations.since(data.mark(), since);
+                var stage =
+                        !marked || data.progress().equals("finished")
+                                ? Stage.FINISHED
+                                : data.progress().equals("started") ? Stage.STARTED : Stage.PLACED;
+                if (data.name().equals(".")) {
+                    inPlace = member.copy(marked ? data.mark() : unmarked, stage, Optional.empty());
+                } else if (data.name().startsWith("quorate-staged-")) {
+                    staged.put(member.at.host(), data.mark());
+                } else {
+                    var incarnation = data.name().replaceAll("^quarantine-|\\.[0-9]+$", "");
+                    if (Incarnations.since(incarnation, since) || isRecorded(record, incarnation)) {
+                        quarantined.add(member.copy(incarnation, stage, Optional.of(data.name())));
+                    }
+                }
+            }
+            hosts.add(inPlace);
+        }
+        return new TargetReport(hosts, quarantined, staged);
+    }
+
+    private Copy copy(String incarnation, Stage stage, Optional<String> quarantine) {
+        return new Copy(
+                at.host(),
+                at.member(),
+                Optional.empty(),
+                incarnation,
+                stage,
+                stage == Stage.EMPTY ? Data.MISSING : Data.INTACT,
+                quarantine.isEmpty() ? activity : Activity.STOPPED,
+                quarantine);
+    }
+
+    private static boolean isRecorded(ClusterRecord record, String incarnation) {
+        return incarnation.equals(record.incarnation())
+                || record.inPlace().stream()
+                        .flatMap(last ->
+                                Stream.concat(Stream.of(last.previous()), last.source().stream()))
+                        .anyMatch(state -> state.incarnation().equals(incarnation));
+    }
+}

@@ -1,0 +1,205 @@
+package dev.quorate.restore.statefulset;
+
+import dev.quorate.manager.spec.StatefulSetSpec;
+
+import tools.jackson.databind.JsonNode;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The settings of one etcd pod, from the StatefulSet's template. The pod need not exist. Methods
+/// throw [IllegalArgumentException] with the reason why the pod cannot be restored.
+///
+/// @param variables the container's environment; a value with `$` is unknown
+record EtcdPod(
+        StatefulSetSpec spec,
+        String name,
+        JsonNode set,
+        JsonNode container,
+        Map<String, String> variables) {
+    private static final Pattern REFERENCE = Pattern.compile("\\$\\(([-.\\w]+)\\)");
+    private static final Pattern SHELL_VARIABLE = Pattern.compile("\\$\\{?(\\w+)}?");
+    private static final String UNKNOWN = "$?";
+
+    /// Returns the data of a ConfigMap, or a missing node.
+    interface ConfigMaps {
+        JsonNode data(String name) throws InterruptedException;
+    }
+
+    /// A directory on a claim, and where etcd's container mounts it.
+    record Mount(String claim, Path path, String subPath) {}
+
+    static EtcdPod of(StatefulSetSpec spec, JsonNode set, int index, ConfigMaps configMaps)
+            throws InterruptedException {
+        var name = spec.name() + "-" + (set.at("/spec/ordinals/start").asInt(0) + index);
+        var container = container(set);
+        var variables = new HashMap<>(Map.of("HOSTNAME", name));
+        for (var source : container.path("envFrom")) {
+            if (source.has("configMapRef")) {
+                configMaps
+                        .data(source.at("/configMapRef/name").asString(""))
+                        .properties()
+                        .forEach(entry ->
+                                variables.put(
+                                        source.path("prefix").asString("") + entry.getKey(),
+                                        entry.getValue().asString("")));
+            }
+        }
+        var fields = Map.of("metadata.name", name, "metadata.namespace", spec.namespace());
+        for (var variable : container.path("env")) {
+            var from = variable.path("valueFrom");
+            var key = from.path("configMapKeyRef");
+            variables.put(
+                    variable.path("name").asString(""),
+                    from.isMissingNode()
+                            ? expand(REFERENCE, variable.path("value").asString(""), variables)
+                            : key.isMissingNode()
+                                    ? fields.getOrDefault(
+                                            from.at("/fieldRef/fieldPath").asString(""), UNKNOWN)
+                                    : configMaps
+                                            .data(key.path("name").asString(""))
+                                            .path(key.path("key").asString(""))
+                                            .asString(UNKNOWN));
+        }
+        return new EtcdPod(spec, name, set, container, variables);
+    }
+
+    /// Returns etcd's container among any sidecars.
+    static JsonNode container(JsonNode set) {
+        return set.at("/spec/template/spec/containers")
+                .valueStream()
+                .min(
+                        Comparator.comparing((JsonNode it) ->
+                                        !it.path("name").asString("").equals("etcd"))
+                                .thenComparing(it ->
+                                        !it.path("image").asString("").matches("(.*/)?etcd[:@].*")))
+                .orElseThrow();
+    }
+
+    private static String expand(Pattern syntax, String text, Map<String, String> variables) {
+        return syntax.matcher(text)
+                .replaceAll(found ->
+                        Matcher.quoteReplacement(variables.getOrDefault(found.group(1), UNKNOWN)));
+    }
+
+    private String commandLine() {
+        return Stream.of("command", "args")
+                .flatMap(field -> container.path(field).valueStream())
+                .map(word -> word.asString(""))
+                .collect(Collectors.joining(" "));
+    }
+
+    /// Returns the value of an etcd flag or of its variable. The flag may be in an inline script.
+    Optional<String> flag(String flag) {
+        var text = expand(SHELL_VARIABLE, expand(REFERENCE, commandLine(), variables), variables);
+        var values =
+                Pattern.compile("(?<!\\S)--?" + flag + "[= ]+([^\\s;]+)")
+                        .matcher(text)
+                        .results()
+                        .map(found -> found.group(1).replaceAll("[\"']", ""))
+                        .distinct()
+                        .toList();
+        return values.isEmpty()
+                ? Optional.ofNullable(
+                                variables.get(
+                                        "ETCD_" + flag.toUpperCase(Locale.ROOT).replace('-', '_')))
+                        .filter(value -> !value.isEmpty())
+                : Optional.of(values.size() == 1 ? values.getFirst() : UNKNOWN);
+    }
+
+    /// Returns whether a flag that is not visible may still be set.
+    private boolean hidesFlags() {
+        return flag("config-file").isPresent()
+                || (container.has("command")
+                        && !commandLine().matches("(?s)(\\S*/)?etcd( .*)?|.*--data-dir.*"));
+    }
+
+    private Optional<String> setting(
+            String flag, String field, Optional<String> given, boolean required) {
+        var found = given.or(() -> flag(flag).filter(_ -> flag("config-file").isEmpty()));
+        if (found.map(value -> given.isEmpty() && value.contains("$")).orElse(required)) {
+            throw new IllegalArgumentException(
+                    "its template does not show etcd's --%s; set external.statefulSet.%s in the spec"
+                            .formatted(flag, field));
+        }
+        return found;
+    }
+
+    Path dataDir() {
+        return Path.of(
+                        setting("data-dir", "dataDir", spec.dataDir().map(Path::toString), true)
+                                .orElseThrow())
+                .normalize();
+    }
+
+    /// Returns the log directory, unless it is in its usual place.
+    Optional<Path> walDir() {
+        var member = dataDir().resolve("member");
+        var wal =
+                setting("wal-dir", "walDir", spec.walDir().map(Path::toString), false)
+                        .map(path -> Path.of(path).normalize())
+                        .filter(path -> !path.equals(member.resolve("wal")));
+        if (wal.filter(
+                        path ->
+                                path.startsWith(member)
+                                        || member.startsWith(path)
+                                        || path.equals(mount(path).path()))
+                .isPresent()) {
+            throw new IllegalArgumentException(
+                    "the log directory %s cannot be renamed".formatted(wal.get()));
+        }
+        return wal;
+    }
+
+    String token() {
+        return setting("initial-cluster-token", "token", spec.token(), hidesFlags())
+                .orElse("etcd-cluster");
+    }
+
+    /// Returns the mounts of the data and of the log, outermost first.
+    List<Mount> mounts() {
+        var mounts = new ArrayList<>(List.of(mount(dataDir())));
+        walDir().map(this::mount).ifPresent(mounts::add);
+        return mounts.stream().distinct().sorted(Comparator.comparing(Mount::path)).toList();
+    }
+
+    /// Returns the mount with the longest path above a directory.
+    Mount mount(Path directory) {
+        return container
+                .path("volumeMounts")
+                .valueStream()
+                .filter(mount -> directory.startsWith(mount.path("mountPath").asString("")))
+                .max(
+                        Comparator.comparingInt(
+                                mount -> mount.path("mountPath").asString("").length()))
+                .filter(mount ->
+                        set.at("/spec/volumeClaimTemplates")
+                                .valueStream()
+                                .map(StatefulSetApi::name)
+                                .anyMatch(mount.path("name").asString("")::equals))
+                .map(mount ->
+                        new Mount(
+                                mount.path("name").asString("") + "-" + name,
+                                Path.of(mount.path("mountPath").asString("")).normalize(),
+                                expand(
+                                        REFERENCE,
+                                        mount.path("subPathExpr")
+                                                .asString(mount.path("subPath").asString("")),
+                                        variables)))
+                .filter(mount -> !mount.subPath().contains(UNKNOWN))
+                .orElseThrow(() ->
+                        new IllegalArgumentException(
+                                "%s is not on a volume from its volumeClaimTemplates"
+                                        .formatted(directory)));
+    }
+}

@@ -1,0 +1,103 @@
+package dev.quorate.restore.statefulset;
+import dev.quorate.restore.external.ExternalSteps;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.value.Incarnations;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import tools.jackson.databind.JsonNode;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// The latest in-place restore of a StatefulSet, in its annotation `quorate.dev/restore`. A pod's
+/// state directory may vanish, and a workstation has its own. The annotation is signed, because it
+/// has a command that Quorate prints.
+///
+/// @param finished whether the restore has been published
+/// @param peers the members, which a stopped StatefulSet no longer shows
+public record RestoreAnnotation(
+        String incarnation,
+        String origin,
+        boolean finished,
+        ClusterRecord.InPlace restore,
+        List<Peer> peers) {
+    static final String KEY = "quorate.dev/restore";
+
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreAnnotation.class);
+
+    /// Returns empty unless the cluster's key has signed the annotation.
+    static Optional<RestoreAnnotation> read(Cluster cluster, JsonNode set) throws IOException {
+        try {
+            var json =
+                    SignedJson.read(
+                            set.at("/metadata/annotations")
+                                    .path(KEY)
+                                    .asString("{}")
+                                    .getBytes(StandardCharsets.UTF_8));
+            return json.signatureStatus().isSignedBy(cluster.pki().signer().verifyingKey())
+                    ? Optional.of(json.as(RestoreAnnotation.class))
+                    : Optional.empty();
+        } catch (DocumentException invalid) {
+            LOG.debug("cannot read the annotation {}", KEY, invalid);
+            return Optional.empty();
+        }
+    }
+
+    String text(Cluster cluster) throws IOException {
+        return new String(SignedJson.write(this, cluster.pki().signer()), StandardCharsets.UTF_8);
+    }
+
+    boolean newerThan(ClusterRecord record) {
+        return Incarnations.ORDER.compare(incarnation, record.incarnation()) > 0;
+    }
+
+    /// Updates the record of a cluster that has a StatefulSet, if the Kubernetes API responds.
+    ///
+    /// @param variables the environment, which may name a kubeconfig
+    public static void catchUp(Cluster cluster, Map<String, String> variables)
+            throws IOException, InterruptedException {
+        var spec = cluster.spec().external().flatMap(ExternalSpec::statefulSet);
+        if (spec.isPresent() && cluster.state().writable()) {
+            try (var api = StatefulSetApi.connect(spec.get(), variables, ExternalSteps.PROBE_TIMEOUT)) {
+                catchUp(cluster, api.statefulSet());
+            } catch (OperatorException | IOException failed) {
+                // Backups need no API rights, and a restore reports the cause.
+                LOG.debug("cannot read StatefulSet {}", spec.get().label(), failed);
+            }
+        }
+    }
+
+    /// Records a restore that another pod or machine has begun or finished.
+    static void catchUp(Cluster cluster, JsonNode set) throws IOException, InterruptedException {
+        var saved = read(cluster, set);
+        if (saved.isPresent() && saved.get().update(cluster).isPresent()) {
+            var _ = DataReplacement.update(cluster.state(), () -> saved.get().update(cluster));
+        }
+    }
+
+    private Optional<ClusterRecord> update(Cluster cluster) throws IOException {
+        var record = cluster.record();
+        var ended =
+                finished
+                        && record.state() == State.RESTORING
+                        && record.incarnation().equals(incarnation);
+        return Optional.of(
+                        record.restoring(incarnation, origin, restore)
+                                .in(finished ? State.ACTIVE : State.RESTORING))
+                .filter(_ -> record.state() != State.DESTROYED && (ended || newerThan(record)));
+    }
+}

@@ -1,0 +1,124 @@
+package dev.quorate.restore.statefulset;
+import java.time.Duration;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.spec.StatefulSetSpec;
+import dev.quorate.restore.kubernetes.KubeClient;
+import dev.quorate.restore.kubernetes.KubeClient.Response;
+import dev.quorate.restore.kubernetes.KubeStream;
+import dev.quorate.restore.kubernetes.Kubeconfig;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Reads and changes the objects in the namespace of one StatefulSet.
+public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements AutoCloseable {
+    /// @param variables the environment, which may name a kubeconfig
+    /// @param timeout for each request
+    public static StatefulSetApi connect(StatefulSetSpec spec, Map<String, String> variables, Duration timeout) throws IOException, InterruptedException {
+        var config = Kubeconfig.find(spec.kubeconfig(), spec.context(), variables, "rbac.restoreStatefulSet");
+        return new StatefulSetApi(spec, new KubeClient(config, timeout));
+    }
+
+    /// Returns the start of a kubectl command for the StatefulSet's namespace.
+    public static String kubectl(StatefulSetSpec spec) {
+        return "kubectl%s%s -n %s"
+                .formatted(
+                        spec.kubeconfig()
+                                .map(file -> " --kubeconfig " + ShellText.quoted(file.toString()))
+                                .orElse(""),
+                        spec.context()
+                                .map(name -> " --context " + ShellText.quoted(name))
+                                .orElse(""),
+                        spec.namespace());
+    }
+
+    String kubectl(String arguments) {
+        return kubectl(spec) + " " + arguments;
+    }
+
+    static String name(JsonNode object) {
+        return object.at("/metadata/name").asString("");
+    }
+
+    String path(String resource, String name) {
+        var version =
+                switch (resource) {
+                    case "statefulsets" -> "apps/v1";
+                    case "jobs" -> "batch/v1";
+                    default -> "v1";
+                };
+        return KubeClient.path(version, spec.namespace(), resource, name);
+    }
+
+    Optional<JsonNode> get(String resource, String name) throws InterruptedException {
+        var response = client.get(path(resource, name));
+        return response.notFound() ? Optional.empty() : Optional.of(require(response));
+    }
+
+    JsonNode statefulSet() throws InterruptedException {
+        return get("statefulsets", spec.name())
+                .orElseThrow(() ->
+                        refusal(
+                                "it does not exist at " + client.server(),
+                                kubectl("get statefulsets")));
+    }
+
+    /// @param query empty, or a query string
+    List<JsonNode> list(String resource, String query) throws InterruptedException {
+        return require(client.get(path(resource, "") + query)).path("items").valueStream().toList();
+    }
+
+    /// Returns the StatefulSet's pods, including those that are terminating.
+    List<JsonNode> pods() throws InterruptedException {
+        return list("pods", "?labelSelector=statefulset.kubernetes.io/pod-name").stream()
+                .filter(pod -> name(pod).matches(spec.name() + "-\\d+"))
+                .toList();
+    }
+
+    /// Also deletes the object's dependents.
+    Response delete(String resource, String name) throws InterruptedException {
+        return client.send(
+                "DELETE",
+                path(resource, name),
+                JsonNodeFactory.instance.objectNode().put("propagationPolicy", "Background"));
+    }
+
+    KubeStream stream(String pod, String subresource, KubeStream.Receiver receiver)
+            throws IOException, InterruptedException {
+        return client.stream(path("pods", pod) + "/" + subresource, receiver);
+    }
+
+    JsonNode require(Response response) {
+        if (!response.ok()) {
+            throw ErrorCode.KUBE_API_UNAVAILABLE.error(
+                    "cannot use StatefulSet %s: %s"
+                            .formatted(spec.label(), Text.printable(response.message())),
+                    response.status() == 403
+                            ? "grant this right, as the chart's value rbac.restoreStatefulSet does,"
+                                    + " then run the same command again"
+                            : "run the same command again");
+        }
+        return response.body();
+    }
+
+    OperatorException refusal(String reason, String remedy) {
+        return ErrorCode.STATEFULSET_INVALID.error(
+                "cannot restore StatefulSet %s in place: %s"
+                        .formatted(spec.label(), Text.printable(reason)),
+                remedy);
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

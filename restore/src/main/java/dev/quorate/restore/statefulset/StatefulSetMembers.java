@@ -1,0 +1,271 @@
+package dev.quorate.restore.statefulset;
+
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// A StatefulSet that can be restored in place, and its members. Reading it does not need etcd.
+///
+/// @param peers the member of each pod, in the same order
+record StatefulSetMembers(
+        JsonNode object, List<EtcdPod> pods, List<Peer> peers, String token, EtcdVersion version) {
+    private static final Pattern TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
+
+    /// @throws dev.quorate.OperatorException if a restore would be unsafe or could not finish
+    static StatefulSetMembers read(StatefulSetApi api, Cluster cluster, JsonNode set)
+            throws IOException, InterruptedException {
+        var cache = new HashMap<String, JsonNode>();
+        EtcdPod.ConfigMaps configMaps =
+                name -> {
+                    if (!cache.containsKey(name)) {
+                        cache.put(
+                                name,
+                                api.get("configmaps", name)
+                                        .orElse(MissingNode.getInstance())
+                                        .path("data"));
+                    }
+                    return cache.getOrDefault(name, MissingNode.getInstance());
+                };
+        var first = EtcdPod.of(api.spec(), set, 0, configMaps);
+        requireStoppable(api, first);
+        try {
+            var saved = RestoreAnnotation.read(cluster, set);
+            var known = cluster.knownMembers().members();
+            var lists =
+                    List.of(
+                            known.stream()
+                                    .map(member ->
+                                            new Peer(
+                                                    member.name(),
+                                                    String.join(",", member.peerUrls())))
+                                    .toList(),
+                            saved.map(RestoreAnnotation::peers).orElse(List.of()),
+                            first.flag("initial-cluster").stream()
+                                    .flatMap(list -> Stream.of(list.split(",", -1)))
+                                    .map(entry -> entry.split("=", 2))
+                                    .map(entry -> new Peer(entry[0], entry[entry.length - 1]))
+                                    .toList());
+            // A hook may remove each member whose pod stops, so the longest list counts.
+            int replicas = set.at("/spec/replicas").asInt(1);
+            int count =
+                    saved.filter(last -> !last.finished())
+                            .map(last -> last.peers().size())
+                            .orElse(
+                                    replicas > 0
+                                            ? replicas
+                                            : lists.stream()
+                                                    .mapToInt(List::size)
+                                                    .max()
+                                                    .orElseThrow());
+            var pods = new ArrayList<EtcdPod>();
+            for (int i = 0; i < count; i++) {
+                pods.add(EtcdPod.of(api.spec(), set, i, configMaps));
+            }
+            var own =
+                    pods.stream()
+                            .map(pod ->
+                                    new Peer(
+                                            pod.flag("name").orElse(pod.name()),
+                                            pod.flag("initial-advertise-peer-urls").orElse("")))
+                            .toList();
+            if (lists.getFirst().size() > count) {
+                throw new IllegalArgumentException(
+                        "etcd has %d members, but the StatefulSet has %d pods"
+                                .formatted(known.size(), count));
+            }
+            var peers =
+                    Stream.concat(lists.stream(), Stream.of(own))
+                            .map(list -> inOrder(pods, list))
+                            .filter(list -> !list.isEmpty() && list.size() == count)
+                            .findFirst()
+                            .orElseThrow(() ->
+                                    new IllegalArgumentException(
+                                            "neither etcd's member list nor --initial-cluster has a"
+                                                    + " peer URL with the name of each pod"));
+            var tag = TAG.matcher(first.container().path("image").asString(""));
+            var version =
+                    (tag.find()
+                                    ? Stream.of(tag.group(1))
+                                    : known.stream().flatMap(member -> member.version().stream()))
+                            .flatMap(text -> EtcdVersion.reported(text).stream())
+                            .min(Comparator.naturalOrder())
+                            .orElseThrow(() ->
+                                    new IllegalArgumentException(
+                                            "etcd does not respond, and its image has no version in"
+                                                    + " its tag"));
+            for (var pod : pods) {
+                requireClaims(api, pod, replicas);
+            }
+            if (count > 1) {
+                requireStartable(api, first);
+            }
+            return new StatefulSetMembers(set, pods, peers, first.token(), version);
+        } catch (IllegalArgumentException unusable) {
+            throw api.refusal(
+                    String.valueOf(unusable.getMessage()),
+                    api.kubectl("get statefulset %s -o yaml".formatted(api.spec().name())));
+        }
+    }
+
+    /// Returns the member of each pod that has one. A name becomes part of file names here.
+    private static List<Peer> inOrder(List<EtcdPod> pods, List<Peer> peers) {
+        return pods.stream()
+                .flatMap(pod ->
+                        peers.stream()
+                                .filter(peer ->
+                                        peer.member().matches("\\w[-.\\w]*")
+                                                && peer.peerUrl()
+                                                        .matches(
+                                                                "https?://%s(\\.[-.\\w]+)?:\\d+"
+                                                                        .formatted(pod.name())))
+                                .limit(1))
+                .toList();
+    }
+
+    private static void requireStoppable(StatefulSetApi api, EtcdPod pod) {
+        var owner = pod.set().at("/metadata/ownerReferences/0");
+        if (!owner.isMissingNode()) {
+            throw api.refusal(
+                    "its owner, %s %s, would start the pods during the restore"
+                            .formatted(
+                                    owner.path("kind").asString(""),
+                                    owner.path("name").asString("")),
+                    "stop that operator, and keep a copy of the owner reference to put it back"
+                            + " afterward\n"
+                            + removal(api, "/metadata/ownerReferences"));
+        }
+        if (pod.set()
+                .at("/spec/persistentVolumeClaimRetentionPolicy/whenScaled")
+                .asString("")
+                .equals("Delete")) {
+            throw api.refusal(
+                    "it has whenScaled: Delete, so stopping the pods would delete their volumes",
+                    api.kubectl(
+                            "patch statefulset %s -p '{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Retain\"}}}'"
+                                    .formatted(api.spec().name())));
+        }
+        for (var variable :
+                List.of(
+                        "ETCD_DISASTER_RECOVERY",
+                        "ETCD_START_FROM_SNAPSHOT",
+                        "ETCD_FORCE_NEW_CLUSTER")) {
+            if (pod.variables().getOrDefault(variable, "").matches("(?i)yes|true|1")) {
+                throw api.refusal(
+                        "it sets %s, so the starting pods could replace the restored data"
+                                .formatted(variable),
+                        api.kubectl(
+                                "set env statefulset/%s %s=false  # also turn it off in the chart's values"
+                                        .formatted(api.spec().name(), variable)));
+            }
+        }
+    }
+
+    /// With `OrderedReady`, the second pod starts only after the first one has passed its probes.
+    private static void requireStartable(StatefulSetApi api, EtcdPod pod) {
+        for (var kind : List.of("readinessProbe", "startupProbe")) {
+            var probe = pod.container().path(kind);
+            if (!pod.set().at("/spec/podManagementPolicy").asString("").equals("Parallel")
+                    && probe.isObject()
+                    && !probe.has("tcpSocket")
+                    && !probe.at("/httpGet/path")
+                            .asString("")
+                            .matches("/livez.*|.*serializable=true.*")) {
+                int index =
+                        pod.set()
+                                .at("/spec/template/spec/containers")
+                                .valueStream()
+                                .toList()
+                                .indexOf(pod.container());
+                throw api.refusal(
+                        "it has podManagementPolicy: OrderedReady and a %s that may need quorum, so only its first pod would start again"
+                                .formatted(kind),
+                        removal(api, "/spec/template/spec/containers/%d/%s".formatted(index, kind))
+                                + "  # add the probe again after the restore");
+            }
+        }
+    }
+
+    private static String removal(StatefulSetApi api, String path) {
+        return api.kubectl(
+                "patch statefulset %s --type json -p '[{\"op\":\"remove\",\"path\":\"%s\"}]'"
+                        .formatted(api.spec().name(), path));
+    }
+
+    private static void requireClaims(StatefulSetApi api, EtcdPod pod, int replicas)
+            throws InterruptedException {
+        for (var mount : pod.mounts()) {
+            var claim =
+                    api.get("persistentvolumeclaims", mount.claim())
+                            .filter(it -> !it.path("metadata").has("deletionTimestamp"));
+            if (claim.isEmpty()) {
+                throw api.refusal(
+                        "claim %s is missing or being deleted".formatted(mount.claim()),
+                        replicas == 0
+                                ? "create an empty claim with that name, like the"
+                                        + " volumeClaimTemplate, then run the same command again"
+                                : api.kubectl(
+                                        "delete pod %s  # the new pod gets an empty claim"
+                                                .formatted(pod.name())));
+            }
+            if (replicas > 0
+                    && claim.get()
+                            .at("/spec/accessModes")
+                            .toString()
+                            .contains("ReadWriteOncePod")) {
+                throw api.refusal(
+                        "claim %s is ReadWriteOncePod, so the data cannot be staged while the pods run"
+                                .formatted(mount.claim()),
+                        api.kubectl(
+                                "scale statefulset %s --replicas 0  # stops etcd; then run the same command again"
+                                        .formatted(api.spec().name())));
+            }
+        }
+    }
+
+    List<Placement> placements() {
+        return pods.stream().map(this::placement).toList();
+    }
+
+    Placement placement(EtcdPod pod) {
+        return new Placement(pod.name(), peers.get(pods.indexOf(pod)).member());
+    }
+
+    EtcdPod pod(String name) {
+        return pods.stream().filter(pod -> pod.name().equals(name)).findFirst().orElseThrow();
+    }
+
+    /// Returns the ID that the restored cluster will have (`membership/member.go` and `cluster.go`,
+    /// etcd 3.6).
+    long clusterId() {
+        var ids = ByteBuffer.allocate(Long.BYTES * peers.size());
+        peers.stream()
+                .map(peer -> id((peer.peerUrl() + token).getBytes(StandardCharsets.UTF_8)))
+                .sorted(Long::compareUnsigned)
+                .forEach(ids::putLong);
+        return id(ids.array());
+    }
+
+    private static long id(byte[] input) {
+        try {
+            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(input)).getLong();
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+}

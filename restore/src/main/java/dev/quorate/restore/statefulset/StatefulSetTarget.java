@@ -1,0 +1,400 @@
+package dev.quorate.restore.statefulset;
+
+import static dev.quorate.restore.external.ExternalSteps.PROBE_TIMEOUT;
+import static dev.quorate.restore.external.ExternalSteps.SWAP;
+import static dev.quorate.restore.external.ExternalSteps.onAll;
+
+import dev.quorate.Deadline;
+import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.host.ssh.KubeadmNode.Directory;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.DataSource;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.TargetReport;
+import dev.quorate.manager.replace.TargetReport.Activity;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.external.ExternalSteps.Step;
+import dev.quorate.restore.external.MarkedData;
+
+import tools.jackson.databind.node.JsonNodeFactory;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The etcd of a StatefulSet, as the target of a replacement. A host is a pod.
+///
+/// The restored members keep the StatefulSet's cluster token, and so usually their IDs. With
+/// another token, pods with empty volumes would form a second cluster. See ADR 7.
+public final class StatefulSetTarget implements DataTarget {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
+    private static final int CONFLICTS_MAX = 10;
+    private static final Step STOP =
+            new Step(Phase.STOP, "scale the StatefulSet to zero", "Stopped etcd");
+    private static final Step START =
+            new Step(Phase.START, "scale the StatefulSet up again", "Started etcd");
+
+    private final Cluster cluster;
+    private final StatefulSetApi api;
+    private final StatefulSetMembers set;
+    private final VolumeJobs jobs;
+    private final ExternalSteps steps;
+    private final Duration timeout;
+    private final NoticeListener notes;
+    private final Starting starting;
+
+    /// The last output of `facts`, by pod.
+    private final Map<String, List<String>> facts = new ConcurrentHashMap<>();
+
+    /// Whether the Jobs have given way to the restored pods. Reports then use the last facts.
+    private boolean released;
+
+    private boolean applied;
+
+    /// Receives the ID of the restored cluster before its pods start.
+    public interface Starting {
+        void accept(long clusterId) throws InterruptedException;
+    }
+
+    /// Reads the StatefulSet, and records a restore that it shows. Starts no Job yet.
+    ///
+    /// @param api is closed with this target
+    /// @throws OperatorException if the StatefulSet cannot be restored in place
+    public StatefulSetTarget(
+            Cluster cluster,
+            StatefulSetApi api,
+            ManagedTarget.Options options,
+            InstantSource clock,
+            NoticeListener notes,
+            Starting starting)
+            throws IOException, InterruptedException {
+        this.cluster = cluster;
+        this.api = api;
+        this.set = StatefulSetMembers.read(api, cluster, api.statefulSet());
+        this.jobs = new VolumeJobs(api);
+        this.steps = new ExternalSteps(cluster, options, clock, notes);
+        this.timeout = options.timeout();
+        this.notes = notes;
+        this.starting = starting;
+        RestoreAnnotation.catchUp(cluster, set.object());
+    }
+
+    @Override
+    public TargetReport report() throws IOException, InterruptedException {
+        if (!released) {
+            inspect();
+        }
+        var object = api.statefulSet();
+        var pods = api.pods().stream().map(StatefulSetApi::name).toList();
+        var wanted = object.at("/spec/replicas").asInt(1) > 0;
+        var quorum =
+                wanted
+                        && cluster.observe(PROBE_TIMEOUT).voters().stream()
+                                .anyMatch(MemberView::healthy);
+        var unfinished =
+                RestoreAnnotation.read(cluster, object)
+                        .filter(last -> !last.finished())
+                        .map(RestoreAnnotation::incarnation)
+                        .orElse("");
+        var members =
+                set.pods().stream()
+                        .map(pod ->
+                                new MarkedData(
+                                        set.placement(pod),
+                                        quorum
+                                                ? Activity.SERVING
+                                                : wanted || pods.contains(pod.name())
+                                                        ? Activity.RUNNING
+                                                        : Activity.STOPPED,
+                                        directories(pod, unfinished)))
+                        .toList();
+        return MarkedData.report(members, cluster.record(), Instant.EPOCH);
+    }
+
+    private void inspect() throws IOException, InterruptedException {
+        onAll(set.pods(), pod -> facts.put(pod.name(), jobs.call(pod, "facts").lines().toList()));
+    }
+
+    /// The annotation says whether a restore has finished, because the volumes are in use by then.
+    private List<Directory> directories(EtcdPod pod, String unfinished) {
+        return facts.getOrDefault(pod.name(), List.of()).stream()
+                .map(line -> line.split(" ", -1))
+                .filter(fields -> fields.length == 3)
+                .map(fields ->
+                        new Directory(
+                                fields[0],
+                                fields[1],
+                                fields[0].equals(".")
+                                                && fields[2].equals("started")
+                                                && !fields[1].equals(unfinished)
+                                        ? "finished"
+                                        : fields[2]))
+                .toList();
+    }
+
+    @Override
+    public EtcdVersion version() {
+        return set.version().runnable();
+    }
+
+    @Override
+    public Layout plan(String incarnation, EtcdVersion version)
+            throws IOException, InterruptedException {
+        var _ = unchanged(true);
+        steps.requireVersion(version, set.version());
+        var report = report();
+        // A running member has a database and a log, wherever its template seems to put them.
+        var lost =
+                set.pods().stream()
+                        .filter(pod ->
+                                report.on(pod.name()).incarnation().isEmpty()
+                                        || facts.getOrDefault(pod.name(), List.of())
+                                                .contains("no-log"))
+                        .toList();
+        if (2 * lost.size() > set.pods().size()
+                && report.hosts().getFirst().activity() == Activity.SERVING) {
+            throw api.refusal(
+                    "etcd is running, but its data or its log is not in "
+                            + lost.getFirst().walDir().map(wal -> wal + " and ").orElse("")
+                            + lost.getFirst().dataDir(),
+                    "set external.statefulSet.dataDir and walDir in the spec to etcd's --data-dir"
+                            + " and --wal-dir");
+        }
+        var request = new Intent.Restore(incarnation, set.placements());
+        return new Layout(
+                request,
+                List.of(),
+                remaining(request, Phase.STAGE),
+                List.of(
+                        "StatefulSet %s at %s is scaled to zero. Pause any operator or GitOps controller that would scale it up."
+                                .formatted(api.spec().label(), api.client().server())));
+    }
+
+    /// Repeats the checks, and returns the StatefulSet's resource version.
+    private String unchanged(boolean stopping) throws IOException, InterruptedException {
+        var now = api.statefulSet();
+        var record = cluster.record();
+        var changed =
+                RestoreAnnotation.read(cluster, now)
+                        .filter(last -> last.newerThan(record))
+                        .isPresent();
+        if (stopping || now.at("/spec/replicas").asInt(1) == 0) {
+            changed |=
+                    !StatefulSetMembers.read(api, cluster, now).peers().equals(set.peers())
+                            || !now.at("/spec/template/spec")
+                                    .equals(set.object().at("/spec/template/spec"));
+        }
+        if (changed) {
+            throw DataReplacement.changed(cluster.name());
+        }
+        return now.at("/metadata/resourceVersion").asString("");
+    }
+
+    @Override
+    public List<String> remaining(Intent.Restore request, Phase next) {
+        return Step.from(next, STOP, SWAP, START);
+    }
+
+    @Override
+    public void requireSpace(String host, long bytes) throws IOException, InterruptedException {
+        var pod = set.pod(host);
+        var claim = pod.mount(pod.dataDir()).claim();
+        DataTarget.requireSpace(
+                "claim " + claim,
+                Long.parseLong(jobs.call(pod, "free_bytes")),
+                bytes,
+                api.kubectl(
+                        "edit pvc %s  # enlarge it, or delete the quarantine directories of earlier restores"
+                                .formatted(claim)));
+    }
+
+    @Override
+    public void apply(Phase phase, Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException {
+        applied = true;
+        var incarnation = request.incarnation();
+        switch (phase) {
+            case STAGE -> {
+                released = false;
+                for (var placement : report().unstaged(request)) {
+                    var pod = set.pod(placement.host());
+                    lock.check();
+                    jobs.call(pod, "discard");
+                    requireSpace(pod.name(), source.memberBytes());
+                    steps.prepare(
+                            source,
+                            placement.member(),
+                            set.peers(),
+                            set.token(),
+                            member -> jobs.stage(pod, incarnation, member));
+                }
+            }
+            case STOP -> steps.run(STOP, lock, this::stop);
+            case SWAP -> steps.run(SWAP, lock, () -> swap(incarnation));
+            case START -> steps.run(START, lock, () -> start(request));
+            case PUBLISH -> {
+                lock.check();
+                requireNoneSkipped(request);
+                save(set.pods().size(), true);
+                steps.close(
+                        lock,
+                        "%d/%d members restored"
+                                .formatted(request.placements().size(), set.pods().size()));
+            }
+            case VERIFY, DONE, LOST -> throw new IllegalArgumentException(phase.name());
+        }
+    }
+
+    /// Scales the StatefulSet and writes the annotation in one request, which fails if either has
+    /// changed since the checks.
+    private void save(int replicas, boolean finished) throws IOException, InterruptedException {
+        var record = cluster.record();
+        var annotation =
+                new RestoreAnnotation(
+                        record.incarnation(),
+                        record.origin(),
+                        finished,
+                        record.inPlace().orElseThrow(),
+                        set.peers());
+        var patch = JsonNodeFactory.instance.objectNode();
+        patch.putObject("spec").put("replicas", replicas);
+        patch.withObject("/metadata/annotations")
+                .put(RestoreAnnotation.KEY, annotation.text(cluster));
+        for (int attempt = 1; ; attempt++) {
+            patch.withObject("/metadata").put("resourceVersion", unchanged(replicas == 0));
+            var response =
+                    api.client().send("PATCH", api.path("statefulsets", api.spec().name()), patch);
+            if (response.status() != 409 || attempt == CONFLICTS_MAX) {
+                api.require(response);
+                return;
+            }
+        }
+    }
+
+    private void stop() throws IOException, InterruptedException {
+        released = false;
+        save(0, false);
+        // With OrderedReady, the controller deletes no pod while an earlier one is not ready.
+        for (var pod : api.pods()) {
+            var _ = api.delete("pods", StatefulSetApi.name(pod));
+        }
+        if (!Deadline.after(timeout)
+                .await(POLL_INTERVAL, () -> api.pods().isEmpty() || requireStopped())) {
+            throw ErrorCode.TIMED_OUT.error(
+                    "the pods of StatefulSet %s did not stop in time".formatted(api.spec().label()),
+                    api.kubectl("get pods -o wide"));
+        }
+    }
+
+    private boolean requireStopped() throws InterruptedException {
+        if (api.statefulSet().at("/spec/replicas").asInt(1) > 0) {
+            throw api.refusal(
+                    "another client has scaled it up during the restore",
+                    api.kubectl(
+                            "get statefulset %s --show-managed-fields -o yaml  # names that client; pause it"
+                                    .formatted(api.spec().name())));
+        }
+        return false;
+    }
+
+    private void swap(String incarnation) throws IOException, InterruptedException {
+        var report = report();
+        var _ = requireStopped();
+        // The operator may have stopped the pods, and then nothing has been saved yet.
+        save(0, false);
+        onAll(
+                set.pods(),
+                pod -> {
+                    var old = report.on(pod.name()).incarnation();
+                    jobs.call(pod, "swap", incarnation, old.isEmpty() ? "unknown" : old);
+                });
+    }
+
+    /// A member with other data has the right IDs, and could join the restored ones. A volume that
+    /// was emptied while they run is an ordinary member failure.
+    private void requireNoneSkipped(Intent.Restore request)
+            throws IOException, InterruptedException {
+        for (var member : set.placements()) {
+            if (!request.placements().contains(member)) {
+                var report = report();
+                if (report.staged().containsKey(member.host())
+                        || report.on(member.host()).activity() == Activity.STOPPED) {
+                    throw ErrorCode.QUORUM_LOST.error(
+                            "cannot resume the restore: the volume of pod %s does not have the restored data"
+                                    .formatted(member.host()),
+                            "The other volumes and the data from before the restore were not"
+                                    + " changed.",
+                            DataReplacement.lost(cluster.record()).remedy());
+                }
+            }
+        }
+    }
+
+    private void start(Intent.Restore request) throws IOException, InterruptedException {
+        requireNoneSkipped(request);
+        if (!released) {
+            onAll(request.placements(), at -> jobs.call(set.pod(at.host()), "started"));
+            inspect();
+            released = true;
+        }
+        var deadline = Deadline.after(timeout);
+        jobs.remove(true);
+        starting.accept(set.clusterId());
+        // etcd's pod may go to another node, where a volume that is in use cannot be attached.
+        var _ = Deadline.after(Duration.ofSeconds(30)).await(POLL_INTERVAL, () -> !jobs.running());
+        save(set.pods().size(), false);
+        var problem = steps.awaitMembers(deadline);
+        if (problem.isPresent()) {
+            throw ErrorCode.TIMED_OUT.error(
+                    problem.get(),
+                    "The restored data is installed on every volume.",
+                    api.kubectl("logs --tail 50 " + set.pods().getFirst().name()));
+        }
+    }
+
+    @Override
+    public void discard(Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException {
+        lock.check();
+        if (!released) {
+            onAll(set.pods(), pod -> jobs.call(pod, "discard"));
+        }
+    }
+
+    @Override
+    public void fetch(TargetReport.Copy copy, Path target)
+            throws IOException, InterruptedException {
+        jobs.fetch(set.pod(copy.host()), copy.quarantine(), target);
+    }
+
+    /// Deletes the Jobs, also after an interrupt.
+    @Override
+    public void close() {
+        var interrupted = Thread.interrupted();
+        try (api) {
+            jobs.remove(applied);
+        } catch (OperatorException | InterruptedException _) {
+            notes.warning(
+                    "cannot delete the temporary Jobs; they expire after 6 hours, or run: "
+                            + api.kubectl("delete jobs -l quorate.dev/restore"));
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

@@ -1,0 +1,327 @@
+package dev.quorate.restore.statefulset;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.Deadline;
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.Waiting;
+import dev.quorate.manager.host.ssh.Download;
+import dev.quorate.manager.host.ssh.Upload;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Runs the functions of `volume.sh` on the volumes of etcd's pods. Each pod has one idle Job for
+/// this, which is started when it is needed. The data goes through the API server, so the Jobs need
+/// no network, no credentials and no Secret.
+final class VolumeJobs {
+    private static final JsonMapper JSON = new JsonMapper();
+    private static final String LABEL = "quorate.dev/restore";
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
+
+    /// Enough to pull the image and to attach a volume.
+    private static final Duration START_MAX = Duration.ofMinutes(5);
+
+    /// A Job without a pod by then was rejected by a quota or an admission rule.
+    private static final Duration CREATE_MAX = Duration.ofMinutes(1);
+
+    private static final Duration CALL_MAX = Duration.ofHours(2);
+
+    private final StatefulSetApi api;
+    private final String image;
+    private final String script;
+    private final Set<String> created = ConcurrentHashMap.newKeySet();
+
+    VolumeJobs(StatefulSetApi api) throws IOException {
+        this.api = api;
+        this.image =
+                api.spec()
+                        .image()
+                        .orElseThrow(() ->
+                                api.refusal(
+                                        "the spec names no image to run on the volumes",
+                                        "set external.statefulSet.image in the spec to a Quorate"
+                                                + " image that the nodes can pull"));
+        try (var in = Objects.requireNonNull(VolumeJobs.class.getResourceAsStream("volume.sh"))) {
+            this.script = new String(in.readAllBytes(), UTF_8);
+        }
+    }
+
+    /// Returns the function's output.
+    String call(EtcdPod pod, String... call) throws IOException, InterruptedException {
+        var out = new ByteArrayOutputStream();
+        run(pod, List.of(call), InputStream.nullInputStream(), out);
+        return out.toString(UTF_8).strip();
+    }
+
+    /// Uploads and verifies a `member` directory, in place of any that was staged before.
+    void stage(EtcdPod pod, String incarnation, Path member)
+            throws IOException, InterruptedException {
+        var files = Upload.of(member, "member");
+        var archive = member.resolveSibling("member.tar.gz");
+        files.writeTo(Files.newOutputStream(archive));
+        try (var in = Files.newInputStream(archive)) {
+            run(
+                    pod,
+                    List.of(
+                            "stage",
+                            incarnation,
+                            Long.toString(Files.size(archive)),
+                            files.checksums()),
+                    in,
+                    OutputStream.nullOutputStream());
+        }
+    }
+
+    /// Downloads a `member` directory. The log is copied last, because etcd does not start on a
+    /// database that is ahead of it.
+    void fetch(EtcdPod pod, Optional<String> quarantine, Path target)
+            throws IOException, InterruptedException {
+        var archive = target.resolveSibling("member.tar.gz");
+        try {
+            for (var part : List.of("snap", "wal")) {
+                try (var out = Files.newOutputStream(archive)) {
+                    run(
+                            pod,
+                            List.of("copy", part, quarantine.orElse(".")),
+                            InputStream.nullInputStream(),
+                            out);
+                }
+                Download.unpack(archive, 0, target.resolve(part));
+            }
+        } finally {
+            Files.deleteIfExists(archive);
+        }
+    }
+
+    private void run(EtcdPod pod, List<String> call, InputStream in, OutputStream out)
+            throws IOException, InterruptedException {
+        var places =
+                Stream.of(
+                        pod.mount(pod.dataDir()).path().toString(),
+                        pod.dataDir().toString(),
+                        pod.walDir().map(Path::toString).orElse("-"));
+        var query =
+                Stream.of(Stream.of("sh", "-c", "eval \"$SCRIPT\"", "sh"), places, call.stream())
+                        .flatMap(words -> words)
+                        .map(word -> "&command=" + URLEncoder.encode(word, UTF_8))
+                        .collect(
+                                Collectors.joining(
+                                        "",
+                                        "exec?container=volume&stdout=1&stderr=1&stdin="
+                                                + (in.available() > 0),
+                                        ""));
+        var errors = new ByteArrayOutputStream();
+        var status = new ByteArrayOutputStream();
+        var channels = List.of(OutputStream.nullOutputStream(), out, errors, status);
+        var running = start(pod);
+        var problem = "the connection was closed";
+        try (var stream =
+                        api.stream(
+                                running,
+                                query,
+                                (channel, bytes) -> channels.get(channel).write(bytes));
+                var _ = Waiting.on("the volume of pod " + pod.name())) {
+            stream.send(in);
+            stream.awaitEnd(CALL_MAX);
+        } catch (IOException failed) {
+            problem = String.valueOf(failed.getMessage());
+        }
+        var result = status.toString(UTF_8);
+        if (!result.contains("\"status\":\"Success\"")) {
+            var reason =
+                    errors.toString(UTF_8)
+                            .lines()
+                            .findFirst()
+                            .orElse(result.isEmpty() ? problem : result);
+            throw failure(pod, ErrorCode.HOST_COMMAND_FAILED, reason);
+        }
+    }
+
+    private OperatorException failure(EtcdPod pod, ErrorCode code, String reason) {
+        return code.error(
+                "cannot use the volume of pod %s: %s".formatted(pod.name(), Text.printable(reason)),
+                api.kubectl(
+                        "get events --sort-by .lastTimestamp  # shows the events of Job "
+                                + jobName(pod)));
+    }
+
+    /// A Job's name is also a label value, which has at most 63 characters.
+    private static String jobName(EtcdPod pod) {
+        return "quorate-restore-"
+                + (pod.name().length() > 40
+                        ? HexFormat.of().toHexDigits(pod.name().hashCode())
+                        : pod.name());
+    }
+
+    /// Returns the name of the Job's running pod.
+    private String start(EtcdPod pod) throws InterruptedException {
+        var job = jobName(pod);
+        var deadline = Deadline.after(START_MAX);
+        try (var _ = Waiting.on("the pod of Job " + job)) {
+            while (true) {
+                var found =
+                        api.list("pods", "?labelSelector=job-name%3D" + job).stream()
+                                .filter(it ->
+                                        !it.path("metadata").has("deletionTimestamp")
+                                                && it.at("/status/phase")
+                                                        .asString("")
+                                                        .matches("Pending|Running"))
+                                .findFirst();
+                if (found.isEmpty()) {
+                    create(pod, job);
+                } else if (found.get().at("/status/phase").asString("").equals("Running")) {
+                    return StatefulSetApi.name(found.get());
+                }
+                var waiting =
+                        found.map(it -> it.at("/status/containerStatuses/0/state/waiting"))
+                                .orElse(JSON.missingNode());
+                if (deadline.expired()
+                        || (found.isEmpty() && deadline.since().reached(CREATE_MAX))
+                        || waiting.path("reason")
+                                .asString("")
+                                .matches(".*(Err|BackOff|Invalid).*")) {
+                    var why =
+                            found.map(it ->
+                                            it.at("/status/conditions/0/message")
+                                                    .asString("it is pending"))
+                                    .orElse("Kubernetes has not created it");
+                    throw failure(
+                            pod,
+                            ErrorCode.HOST_UNREACHABLE,
+                            "the pod of Job %s does not start: %s"
+                                    .formatted(job, waiting.path("message").asString(why)));
+                }
+                Deadline.pause(POLL_INTERVAL);
+            }
+        }
+    }
+
+    private void create(EtcdPod pod, String name) throws InterruptedException {
+        if (api.get("jobs", name).isEmpty()) {
+            var node =
+                    api.get("pods", pod.name())
+                            .flatMap(it -> it.at("/spec/nodeName").stringValueOpt());
+            created.add(name);
+            var response = api.client().send("POST", api.path("jobs", ""), job(pod, name, node));
+            if (!response.alreadyExists()) {
+                api.require(response);
+            }
+        }
+    }
+
+    /// Copies what decides the files' owner, the admission and the node. It copies no labels,
+    /// because Services select by them.
+    ///
+    /// @param node where etcd's pod has attached the volumes
+    private JsonNode job(EtcdPod pod, String name, Optional<String> node) {
+        // The Job of a killed command deletes itself after 6 hours.
+        var job =
+                JSON.readTree(
+                        """
+                        {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "%1$s", "labels": {"%2$s": "%3$s"}},
+                         "spec": {"backoffLimit": 0, "activeDeadlineSeconds": 21600, "ttlSecondsAfterFinished": 0,
+                          "template": {"metadata": {"labels": {"%2$s": "%3$s", "sidecar.istio.io/inject": "false"}},
+                           "spec": {"restartPolicy": "Never", "automountServiceAccountToken": false, "enableServiceLinks": false,
+                            "containers": [{"name": "volume", "imagePullPolicy": "IfNotPresent",
+                             "command": ["sh", "-c", "trap exit TERM; sleep 21600 & wait"],
+                             "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"cpu": "1", "memory": "256Mi"}}}]}}}}
+                        """
+                                .formatted(name, LABEL, api.spec().name()));
+        var from = pod.set().at("/spec/template/spec");
+        var spec = (ObjectNode) job.at("/spec/template/spec");
+        Stream.of(
+                        "securityContext",
+                        "serviceAccountName",
+                        "imagePullSecrets",
+                        "tolerations",
+                        "nodeSelector",
+                        "priorityClassName")
+                .filter(from::has)
+                .forEach(field -> spec.set(field, from.get(field).deepCopy()));
+        node.ifPresent(it -> spec.put("nodeName", it));
+        if (from.at("/affinity/nodeAffinity").isObject()) {
+            spec.putObject("affinity").set("nodeAffinity", from.at("/affinity/nodeAffinity"));
+        }
+        var container = (ObjectNode) spec.at("/containers/0");
+        var own = pod.container().path("securityContext");
+        container
+                .put("image", image)
+                .set("securityContext", own.isObject() ? own : JSON.createObjectNode());
+        // Kubernetes would expand $(NAME) in the script.
+        container
+                .putArray("env")
+                .addObject()
+                .put("name", "SCRIPT")
+                .put("value", script.replace("$", "$$"));
+        var security =
+                spec.withObject("/securityContext").put("fsGroupChangePolicy", "OnRootMismatch");
+        if (Stream.of(security, own)
+                .noneMatch(it -> it.has("runAsUser") || it.path("runAsNonRoot").asBoolean(false))) {
+            // etcd runs as the user of its image, whom only root can stand in for.
+            security.put("runAsUser", 0);
+        }
+        var claims = pod.mounts().stream().map(EtcdPod.Mount::claim).distinct().toList();
+        claims.forEach(claim ->
+                spec.withArray("/volumes")
+                        .addObject()
+                        .put("name", "claim" + claims.indexOf(claim))
+                        .putObject("persistentVolumeClaim")
+                        .put("claimName", claim));
+        pod.mounts()
+                .forEach(mount ->
+                        container
+                                .withArray("/volumeMounts")
+                                .addObject()
+                                .put("name", "claim" + claims.indexOf(mount.claim()))
+                                .put("mountPath", mount.path().toString())
+                                .put("subPath", mount.subPath()));
+        return job;
+    }
+
+    /// Deletes the Jobs that this command has created.
+    ///
+    /// @param all also deletes those of other commands, which may have been killed
+    void remove(boolean all) throws InterruptedException {
+        var names =
+                all
+                        ? labeled("jobs").stream().map(StatefulSetApi::name).toList()
+                        : List.copyOf(created);
+        for (var name : names) {
+            var response = api.delete("jobs", name);
+            if (!response.notFound()) {
+                api.require(response);
+            }
+            created.remove(name);
+        }
+    }
+
+    /// Returns whether a pod of these Jobs still has a volume attached.
+    boolean running() throws InterruptedException {
+        return !labeled("pods").isEmpty();
+    }
+
+    private List<JsonNode> labeled(String resource) throws InterruptedException {
+        return api.list(resource, "?labelSelector=%s%%3D%s".formatted(LABEL, api.spec().name()));
+    }
+}

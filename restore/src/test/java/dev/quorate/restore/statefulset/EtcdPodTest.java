@@ -1,0 +1,140 @@
+package dev.quorate.restore.statefulset;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.quorate.manager.spec.StatefulSetSpec;
+import dev.quorate.restore.statefulset.EtcdPod.Mount;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Reads the settings of a member from the kinds of template that charts and operators write.
+class EtcdPodTest {
+    private static final String MOUNTS =
+            "volumeMounts: [{name: data, mountPath: /data}, {name: scratch, mountPath: /data/tmp}]";
+
+    private static JsonNode yaml(String text) {
+        return JsonMapper.shared()
+                .valueToTree(new Load(LoadSettings.builder().build()).loadFromString(text));
+    }
+
+    private static EtcdPod pod(String container, Optional<Path> dataDir, Optional<String> token)
+            throws InterruptedException {
+        var set =
+                yaml(
+                        "{spec: {volumeClaimTemplates: [{metadata: {name: data}}], template: {spec: {containers: [{name: proxy}, {name: etcd, %s}]}}}}"
+                                .formatted(container));
+        var spec =
+                new StatefulSetSpec(
+                        "shop",
+                        "db",
+                        Optional.empty(),
+                        dataDir,
+                        Optional.empty(),
+                        token,
+                        Optional.empty(),
+                        Optional.empty());
+        return EtcdPod.of(
+                spec, set, 1, _ -> yaml("{ETCD_DATA_DIR: /var/lib/etcd, token: from-map}"));
+    }
+
+    private static EtcdPod pod(String container) throws InterruptedException {
+        return pod(container, Optional.empty(), Optional.empty());
+    }
+
+    @Test
+    void expandsReferencesInFlags() throws Exception {
+        var pod =
+                pod(
+                        """
+                        command: [/usr/local/bin/etcd], args: ["--name=$(POD)", --data-dir, /data, --wal-dir=/data/wal, "--initial-cluster-token=etcd-$(NS)"],
+                        env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}, {name: NS, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}],
+                        """
+                                + MOUNTS);
+
+        assertThat(pod.flag("name")).contains("db-1");
+        assertThat(pod.flag("initial-cluster")).isEmpty();
+        assertThat(pod.token()).isEqualTo("etcd-shop");
+        assertThat(pod.walDir()).contains(Path.of("/data/wal"));
+        assertThat(pod.mounts()).containsExactly(new Mount("data-db-1", Path.of("/data"), ""));
+    }
+
+    @Test
+    void readsVariablesFromConfigMapsAndExpandsTheSubPath() throws Exception {
+        var pod =
+                pod(
+                        """
+                        envFrom: [{configMapRef: {name: state}}],
+                        env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}},
+                          {name: ETCD_INITIAL_CLUSTER_TOKEN, valueFrom: {configMapKeyRef: {name: state, key: token}}}],
+                        volumeMounts: [{name: data, mountPath: /var/lib/etcd, subPathExpr: "$(POD)"}]
+                        """);
+
+        assertThat(pod.token()).isEqualTo("from-map");
+        assertThat(pod.walDir()).isEmpty();
+        assertThat(pod.mounts())
+                .containsExactly(new Mount("data-db-1", Path.of("/var/lib/etcd"), "db-1"));
+    }
+
+    @Test
+    void readsAnInlineScript() throws Exception {
+        var pod =
+                pod(
+                        "command: [sh, -c, 'exec etcd --name ${HOSTNAME} --data-dir"
+                                + " \"/data/$HOSTNAME\" --wal-dir /data/db-1/member/wal'], "
+                                + MOUNTS);
+
+        assertThat(pod.dataDir()).isEqualTo(Path.of("/data/db-1"));
+        assertThat(pod.walDir()).isEmpty();
+        assertThat(pod.token()).isEqualTo("etcd-cluster");
+    }
+
+    @Test
+    void takesHiddenSettingsFromTheSpec() throws Exception {
+        var pod =
+                pod(
+                        "command: [/scripts/start.sh], " + MOUNTS,
+                        Optional.of(Path.of("/data/etcd")),
+                        Optional.of("given"));
+
+        assertThat(pod.dataDir()).isEqualTo(Path.of("/data/etcd"));
+        assertThat(pod.token()).isEqualTo("given");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '~',
+            textBlock =
+                    """
+                    command: [/start.sh]                                                | set external.statefulSet.dataDir
+                    command: [/start.sh], env: [{name: ETCD_DATA_DIR, value: /data}]    | set external.statefulSet.token
+                    command: [etcd, --config-file=/etcd.yaml, --data-dir=/data]         | set external.statefulSet.dataDir
+                    command: [sh, -c, 'etcd --data-dir /data --wal-dir $LOG']           | set external.statefulSet.walDir
+                    command: [sh, -c, 'etcd --data-dir /data/a; etcd --data-dir /data'] | set external.statefulSet.dataDir
+                    command: [etcd, --data-dir=/data/tmp/etcd]                          | /data/tmp/etcd is not on a volume
+                    command: [etcd, --data-dir=/database]                               | /database is not on a volume
+                    command: [etcd, --data-dir=/data, --wal-dir=/log]                   | /log is not on a volume
+                    command: [etcd, --data-dir=/data, --wal-dir=/data/member/log]       | cannot be renamed
+                    """)
+    void refusesSettingsThatItCannotSeeOrReplace(String container, String reason) throws Exception {
+        var pod = pod(container + ", " + MOUNTS);
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> {
+                    var _ = pod.mounts();
+                    var _ = pod.token();
+                })
+                .withMessageContaining(reason);
+    }
+}
