@@ -139,7 +139,8 @@ class StatefulSetRestoreIT {
                 Pattern.compile("quorate (restore run .*?)  # resume it")
                         .matcher(status.out() + status.err());
         assertThat(resume.find()).as(status.toString()).isTrue();
-        assertThat(succeed(release, resume.group(1)).err()).contains("every member matches");
+        assertThat(succeed(release, resume.group(1) + " --confirm prod").err())
+                .contains("every member matches");
 
         assertThat(etcd.losses(writer)).isEmpty();
         assertNothingRemains(etcd);
@@ -175,7 +176,7 @@ class StatefulSetRestoreIT {
                                 .expect(0)
                                 .err())
                 .contains("every member matches")
-                .doesNotContain("warning");
+                .doesNotContainPattern("warning: (?!the backup is uploaded unencrypted)");
 
         assertThat(etcd.losses(writer)).isEmpty();
         assertThat(shell.run("quorate cluster status prod").out()).contains("3/3 healthy");

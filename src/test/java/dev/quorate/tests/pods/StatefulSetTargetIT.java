@@ -1,5 +1,4 @@
 package dev.quorate.tests.pods;
-import dev.quorate.restore.kubernetes.KubeClient;
 
 import static dev.quorate.tests.hosts.EtcdStatefulSet.Option.VOLUME_ROOT;
 import static dev.quorate.tests.hosts.EtcdStatefulSet.Option.WAL_DIR;
@@ -7,6 +6,7 @@ import static dev.quorate.tests.hosts.EtcdStatefulSet.Option.WAL_DIR;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.statefulset.StatefulSetApi;
 import dev.quorate.restore.statefulset.StatefulSetTarget;
 import dev.quorate.tests.hosts.PodCluster;

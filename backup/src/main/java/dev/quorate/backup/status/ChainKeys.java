@@ -1,11 +1,11 @@
 package dev.quorate.backup.status;
-import dev.quorate.io.Sha256;
 
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.SegmentEncryption;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -29,7 +29,7 @@ public final class ChainKeys {
 
     private final StoredClusterState state;
     private final AgeRecipients recipients;
-private Function<LineageId, ChainKey> newKey = _ -> ChainKey.random();
+    private Function<LineageId, ChainKey> newKey = _ -> ChainKey.random();
 
     /// @param recipients the age recipients, or none for an unencrypted archive
     public ChainKeys(StoredClusterState state, AgeRecipients recipients) {
@@ -37,16 +37,26 @@ private Function<LineageId, ChainKey> newKey = _ -> ChainKey.random();
         this.recipients = recipients;
     }
 
-    /// Returns the chain keys of a cluster. Those of an external cluster are derived from its signing
-    /// key, which is all the state that a new pod has. Ed25519 signatures are deterministic.
+    /// Returns the chain keys of a cluster. Those of an external cluster are derived from its
+    /// signing key, which is all the state that a new pod has. Ed25519 signatures are
+    /// deterministic.
     public static ChainKeys of(Cluster cluster) throws IOException {
-        var keys = new ChainKeys(cluster.state(), new AgeRecipients(cluster.spec().backup().recipients()));
+        var keys =
+                new ChainKeys(
+                        cluster.state(), new AgeRecipients(cluster.spec().backup().recipients()));
         if (cluster.isExternal()) {
             var signer = cluster.pki().signer();
-            keys.newKey = lineage -> {
-                var purpose = "quorate chain key seed\n%s\n%s".formatted(lineage, String.join("\n", keys.sorted()));
-                return ChainKey.of(Sha256.newDigest().digest(signer.sign(purpose.getBytes(StandardCharsets.UTF_8))));
-            };
+            keys.newKey =
+                    lineage -> {
+                        var purpose =
+                                "quorate chain key seed\n%s\n%s"
+                                        .formatted(lineage, String.join("\n", keys.sorted()));
+                        return ChainKey.of(
+                                Sha256.newDigest()
+                                        .digest(
+                                                signer.sign(
+                                                        purpose.getBytes(StandardCharsets.UTF_8))));
+                    };
         }
         return keys;
     }
@@ -72,7 +82,10 @@ private Function<LineageId, ChainKey> newKey = _ -> ChainKey.random();
         var directory = directory(state);
         var file = file(directory, lineage);
         if (read(file).isEmpty()) {
-            state.store().changeFiles(state.key(DIRECTORY), () -> create(directory, file, newKey.apply(lineage)));
+            state.store()
+                    .changeFiles(
+                            state.key(DIRECTORY),
+                            () -> create(directory, file, newKey.apply(lineage)));
         }
         return new SegmentEncryption(read(file).orElseThrow(), recipients);
     }

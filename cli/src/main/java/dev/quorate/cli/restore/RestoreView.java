@@ -160,8 +160,7 @@ final class RestoreView {
         return switch (preview.inputs().request().destination()) {
             case RestoreRequest.Undecided _ -> "new cluster or snapshot file";
             case RestoreRequest.InPlace cluster ->
-                    "cluster %s in place, with the same CAs and a new cluster ID"
-                            .formatted(cluster.name());
+                    "cluster %s in place, with the same CAs".formatted(cluster.name());
             case RestoreRequest.ToFile(var file) -> "snapshot file " + file;
             case RestoreRequest.NewCluster cluster ->
                     "new cluster %s with %s and a new cluster ID"

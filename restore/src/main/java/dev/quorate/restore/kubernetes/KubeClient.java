@@ -33,7 +33,7 @@ public final class KubeClient implements AutoCloseable {
 
     private volatile Kubeconfig config;
     private final Duration timeout;
-private final HttpClient http;
+    private final HttpClient http;
     private boolean written;
 
     /// @param warnings the server's warnings, such as those about unknown fields

@@ -1,9 +1,9 @@
 package dev.quorate.restore.statefulset;
-import dev.quorate.restore.external.ExternalSteps;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.Tunnel;
 import dev.quorate.manager.spec.StatefulSetSpec;
+import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.kubernetes.KubeStream;
 import dev.quorate.restore.kubernetes.Kubeconfig;
 

@@ -1,5 +1,4 @@
 package dev.quorate.restore.statefulset;
-import dev.quorate.restore.external.ExternalSteps;
 
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.DocumentException;
@@ -11,6 +10,7 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.external.ExternalSteps;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +72,8 @@ public record RestoreAnnotation(
             throws IOException, InterruptedException {
         var spec = cluster.spec().external().flatMap(ExternalSpec::statefulSet);
         if (spec.isPresent() && cluster.state().writable()) {
-            try (var api = StatefulSetApi.connect(spec.get(), variables, ExternalSteps.PROBE_TIMEOUT)) {
+            try (var api =
+                    StatefulSetApi.connect(spec.get(), variables, ExternalSteps.PROBE_TIMEOUT)) {
                 catchUp(cluster, api.statefulSet());
             } catch (OperatorException | IOException failed) {
                 // Backups need no API rights, and a restore reports the cause.

@@ -1,5 +1,4 @@
 package dev.quorate.restore.statefulset;
-import java.time.Duration;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
@@ -15,6 +14,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,8 +23,12 @@ import java.util.Optional;
 public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements AutoCloseable {
     /// @param variables the environment, which may name a kubeconfig
     /// @param timeout for each request
-    public static StatefulSetApi connect(StatefulSetSpec spec, Map<String, String> variables, Duration timeout) throws IOException, InterruptedException {
-        var config = Kubeconfig.find(spec.kubeconfig(), spec.context(), variables, "rbac.restoreStatefulSet");
+    public static StatefulSetApi connect(
+            StatefulSetSpec spec, Map<String, String> variables, Duration timeout)
+            throws IOException, InterruptedException {
+        var config =
+                Kubeconfig.find(
+                        spec.kubeconfig(), spec.context(), variables, "rbac.restoreStatefulSet");
         return new StatefulSetApi(spec, new KubeClient(config, timeout));
     }
 

@@ -1,5 +1,4 @@
 package dev.quorate.app.recovery;
-import dev.quorate.restore.kubernetes.KubeClient;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -33,6 +32,7 @@ import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.kubeadm.ControlPlane;
 import dev.quorate.restore.kubeadm.KubeadmTarget;
+import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.statefulset.StatefulSetApi;
 import dev.quorate.restore.statefulset.StatefulSetTarget;
 
@@ -88,7 +88,8 @@ record InPlaceCluster(
         if (spec instanceof ManagedSpec managed) {
             target = new ManagedTarget(cluster.context(), managed, run);
         } else if (statefulSet.isPresent()) {
-            var api = StatefulSetApi.connect(statefulSet.get(), app.variables(), KubeClient.TIMEOUT);
+            var api =
+                    StatefulSetApi.connect(statefulSet.get(), app.variables(), KubeClient.TIMEOUT);
             target =
                     new StatefulSetTarget(
                             cluster,
