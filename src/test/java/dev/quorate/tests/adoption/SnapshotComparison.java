@@ -41,7 +41,9 @@ public final class SnapshotComparison {
     }
 
     /// Restores a file with etcdutl, starts etcd on it and returns all keys.
-    public static List<JsonNode> keysIn(Path snapshot, Path scratch)
+    ///
+    /// @param options of etcdctl, such as `--user`
+    public static List<JsonNode> keysIn(Path snapshot, Path scratch, String... options)
             throws IOException, InterruptedException {
         var etcd = EtcdTestBinaries.of("3.6.16");
         var data = Files.createTempDirectory(scratch, "data").toString();
@@ -65,6 +67,7 @@ public final class SnapshotComparison {
                         .start();
         try {
             var get = new ArrayList<>(List.of(etcd.etcdctl().toString(), "--endpoints=" + client));
+            get.addAll(List.of(options));
             get.addAll(List.of(getAll(0)));
             return keys(
                     await().atMost(Duration.ofMinutes(1))
