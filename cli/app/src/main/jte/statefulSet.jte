@@ -18,7 +18,7 @@ ${kubectl} logs FAILED_POD --tail 50
 
 If the member's data is lost or corrupt, replace the member with the steps below. A restart is not enough, because the pod's settings say that the cluster is new. If an operator or a start script replaces members, as Bitnami's does, follow its documentation instead. If the volume was lost with its node, first delete the claim and the pod, so that the pod starts elsewhere.
 
-The steps need `jq` and the same shell throughout. They assume that the pod's first container runs `etcd` directly, and mounts nothing with `subPath`. Replace `FAILED_POD` and `HEALTHY_POD`. In `OPTIONS`, put the `--cacert`, `--cert`, `--key` and `--user` options that `etcdctl` needs inside the healthy pod, if any:
+The steps need `jq` and the same shell throughout. If one fails, delete the pod and start again. They assume that the pod's first container runs `etcd` directly, and mounts nothing with `subPath`. Replace `FAILED_POD` and `HEALTHY_POD`. In `OPTIONS`, put the `--cacert`, `--cert`, `--key` and `--user` options that `etcdctl` needs inside the healthy pod, if any:
 
 ```sh
 POD=FAILED_POD HEALTHY=HEALTHY_POD OPTIONS=
@@ -30,6 +30,7 @@ member_id() { member list | grep -F ", $PEER," | cut -d, -f1; }
 add_container() {
     ${kubectl} get pod "$POD" -o json |
         jq --arg image "$IMAGE" --arg cluster "$CLUSTER" "[.spec.volumes[] | select(.persistentVolumeClaim).name] as \$claims
+            | .spec.securityContext as \$pod
             | .spec.ephemeralContainers += [.spec.containers[0] | {securityContext, volumeMounts} + $1]" |
         ${kubectl} replace --raw "/api/v1/namespaces/${set.namespace()}/pods/$POD/ephemeralcontainers" -f - >/dev/null
 }
@@ -51,7 +52,8 @@ ${kubectl} wait pod "$POD" --timeout 6m --for 'jsonpath={.status.containerStatus
 3. Move the old data into a directory `before-repair-*` on its volume:
 
 ```sh
-add_container '{name: "quarantine", image: "${set.image().orElse("IMAGE_WITH_A_SHELL")}", command: (["sh", "-ec",
+add_container '{securityContext: (.securityContext + if ($pod + .securityContext) | .runAsUser or .runAsNonRoot then {} else {runAsUser: 0} end),
+    name: "quarantine", image: "${set.image().orElse("IMAGE_WITH_A_SHELL")}", command: (["sh", "-ec",
     "for v; do cd $v; d=before-repair-$(date +%s); mkdir $d; for f in *; do case $f in before-repair-*|quarantine-*|lost+found) ;; *) mv $f $d;; esac; done; done",
     "sh"] + [.volumeMounts[] | select(.name | IN($claims[])).mountPath])}'
 ${kubectl} wait pod "$POD" --timeout 5m --for 'jsonpath={.status.ephemeralContainerStatuses[?(${"@"}.name=="quarantine")].state.terminated.reason}=Completed'

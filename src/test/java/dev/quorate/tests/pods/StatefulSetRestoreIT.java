@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -145,10 +146,36 @@ class StatefulSetRestoreIT {
         assertThat(etcd.losses(writer)).isEmpty();
         assertNothingRemains(etcd);
 
-        assertThat(succeed(release, UNDO).err())
+        // Without their Service, the members cannot find each other after the start.
+        var service =
+                kubectl(
+                        etcd,
+                        "get service etcd -o json | jq -c 'del(.metadata.resourceVersion,"
+                                + " .metadata.uid)'");
+        kubectl(etcd, "delete service etcd");
+        var undo = CompletableFuture.supplyAsync(() -> release.run(UNDO.split(" ")));
+        await().atMost(DEADLINE)
+                .pollInterval(Duration.ofSeconds(2))
+                .until(() ->
+                        kubectl(etcd, "get statefulset etcd -o 'jsonpath={.metadata.annotations}'")
+                                .matches(".*UNDO.*started.{2}:true.*"));
+        release.replacePod();
+        kubernetes.workstation().succeed("kubectl create -f - <<'E'\n%s\nE".formatted(service));
+        assertThat(undo.get().err())
                 .containsPattern("etcd-\\d +etcd-\\d +%d +exact +selected".formatted(good + 2));
+        kubectl(etcd, "wait pod -l app=etcd --for condition=Ready --timeout 4m");
+        etcd.etcdctl("put", "served", "since the start");
+        release.run("cluster", "status", "prod");
+        release.awaitArchived(etcd.revision());
 
-        assertThat(etcd.etcdctl("get", "--prefix", "", "--keys-only").strip()).isEqualTo("last");
+        assertThat(succeed(release, UNDO).err()).contains("The restored members keep their data");
+
+        assertThat(
+                        etcd.etcdctl("get", "--prefix", "", "--keys-only")
+                                .lines()
+                                .filter(key -> !key.isEmpty()))
+                .containsExactly("last", "served");
+        assertNothingRemains(etcd);
     }
 
     /// The daemon has no API rights, so it learns of the restore only from the store.
@@ -171,6 +198,21 @@ class StatefulSetRestoreIT {
                                 .formatted(etcd.namespace()));
 
         var shell = adoptHere(etcd);
+        kubectl(etcd, "scale statefulset etcd --replicas 1");
+        shell.run("quorate restore run -c prod --latest --in-place --confirm prod")
+                .expectRefusal(6, "claim data-etcd-1 may belong to a member");
+        kubectl(etcd, "scale statefulset etcd --replicas 0");
+        // As in etcd's own example, the pods set no user. Bitnami's scripts leave these files.
+        kubernetes.kubectl(
+                "label", "namespace", etcd.namespace(), "pod-security.kubernetes.io/enforce-");
+        kubectl(
+                etcd,
+                "patch statefulset etcd -p"
+                    + " '{\"spec\":{\"template\":{\"spec\":{\"securityContext\":null,\"containers\":[{\"name\":\"etcd\",\"securityContext\":null}]}}}}'");
+        var volume = etcd.volume("data-etcd-2");
+        Files.createFile(volume.resolve("data/member_id"));
+        Files.createFile(volume.resolve("member_removal.log"));
+
         assertThat(
                         shell.run("quorate restore run -c prod --latest --in-place --confirm prod")
                                 .expect(0)
@@ -179,6 +221,8 @@ class StatefulSetRestoreIT {
                 .doesNotContainPattern("warning: (?!the backup is uploaded unencrypted)");
 
         assertThat(etcd.losses(writer)).isEmpty();
+        assertThat(volume.resolve("data/member_id")).doesNotExist();
+        assertThat(volume.resolve("member_removal.log")).doesNotExist();
         assertThat(shell.run("quorate cluster status prod").out()).contains("3/3 healthy");
         assertNothingRemains(etcd);
         etcd.etcdctl("put", "archived", "by the pod");
@@ -267,7 +311,9 @@ class StatefulSetRestoreIT {
                         container + ".command[2] = \"--data-dir=/tmp/etcd\"",
                         "/tmp/etcd is not on a volume",
                         container + ".command[2] = \"--data-dir=/var/lib/etcd/other\"",
-                        "its data or its log is not in");
+                        "data is not in /var/lib/etcd/other",
+                        container + ".command += [\"--force-new-cluster\"]",
+                        "would start a cluster of its own");
         for (var refusal : refusals.entrySet()) {
             kubectl(etcd, "delete statefulset etcd --cascade=orphan");
             kubernetes
@@ -293,7 +339,25 @@ class StatefulSetRestoreIT {
                 succeed(release, "restore run -c prod --latest --in-place --dry-run");
             }
         }
+        kubectl(etcd, "delete statefulset etcd --cascade=orphan");
+        kubernetes.workstation().succeed("kubectl create -f - <<'E'\n%s\nE".formatted(original));
         assertThat(etcd.losses(writer)).isEmpty();
+
+        // Only the repaired member has this write and its data.
+        etcd.etcdctl("put", "last", "write");
+        kubectl(etcd, "exec etcd-2 -- etcdctl get last");
+        kubernetes
+                .node()
+                .succeed(
+                        "rm -r /var/lib/volumes/%s/data-etcd-[01]/data"
+                                .formatted(etcd.namespace()));
+        kubectl(etcd, "delete pod etcd-0 etcd-1");
+
+        assertThat(succeed(release, "dr recover-quorum -c prod --confirm prod").err())
+                .containsPattern("etcd-2 +etcd-2 +\\d+ +exact +selected");
+
+        assertThat(etcd.losses(writer)).isEmpty();
+        assertThat(etcd.etcdctl("get", "last")).contains("write");
     }
 
     /// Registers the release's cluster on this machine, as the guide describes.

@@ -31,9 +31,15 @@ import javax.net.ssl.SSLContext;
 /// The server and the credentials of one context of a kubeconfig file.
 ///
 /// @param cluster the name of the cluster in the file
+/// @param contexts the number of contexts in the file
 /// @param source reads the credentials again, after a token has expired
 public record Kubeconfig(
-        String cluster, String server, SSLContext tls, Optional<String> token, Source source) {
+        String cluster,
+        String server,
+        SSLContext tls,
+        Optional<String> token,
+        int contexts,
+        Source source) {
     private static final Path SERVICE_ACCOUNT =
             Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
     private static final JsonMapper JSON = new JsonMapper();
@@ -97,6 +103,7 @@ public record Kubeconfig(
                                 variables.getOrDefault("KUBERNETES_SERVICE_PORT", "443")),
                 Tls.context(ca, Optional.of(Files.readString(ca)), Optional.empty()),
                 Optional.of(Files.readString(token).strip()),
+                1,
                 () -> find(given, context, variables, rights));
     }
 
@@ -156,6 +163,7 @@ public record Kubeconfig(
                     server,
                     Tls.context(file, content(cluster, "certificate-authority", file), identity),
                     token,
+                    root.path("contexts").size(),
                     () -> read(file, context));
         } catch (YamlEngineException | JacksonException | IllegalArgumentException malformed) {
             // The parser's message quotes the input, which contains credentials.

@@ -92,7 +92,7 @@ record EtcdPod(
                         Matcher.quoteReplacement(variables.getOrDefault(found.group(1), UNKNOWN)));
     }
 
-    private String commandLine() {
+    String commandLine() {
         return Stream.of("command", "args")
                 .flatMap(field -> container.path(field).valueStream())
                 .map(word -> word.asString(""))
@@ -120,8 +120,17 @@ record EtcdPod(
     /// Returns whether a flag that is not visible may still be set.
     private boolean hidesFlags() {
         return flag("config-file").isPresent()
+                || container
+                        .path("envFrom")
+                        .valueStream()
+                        .anyMatch(source -> source.has("secretRef"))
                 || (container.has("command")
                         && !commandLine().matches("(?s)(\\S*/)?etcd( .*)?|.*--data-dir.*"));
+    }
+
+    /// Returns whether the log may be in a directory that neither the template nor the spec names.
+    boolean mayHideWalDir() {
+        return hidesFlags() && spec.walDir().isEmpty() && walDir().isEmpty();
     }
 
     private Optional<String> setting(

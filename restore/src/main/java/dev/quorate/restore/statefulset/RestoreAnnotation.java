@@ -27,11 +27,13 @@ import java.util.Optional;
 /// state directory may vanish, and a workstation has its own. The annotation is signed, because it
 /// has a command that Quorate prints.
 ///
+/// @param started whether the StatefulSet has been scaled up again
 /// @param finished whether the restore has been published
 /// @param peers the members, which a stopped StatefulSet no longer shows
 public record RestoreAnnotation(
         String incarnation,
         String origin,
+        boolean started,
         boolean finished,
         ClusterRecord.InPlace restore,
         List<Peer> peers) {
@@ -74,7 +76,11 @@ public record RestoreAnnotation(
         if (spec.isPresent() && cluster.state().writable()) {
             try (var api =
                     StatefulSetApi.connect(spec.get(), variables, ExternalSteps.PROBE_TIMEOUT)) {
-                catchUp(cluster, api.statefulSet());
+                // Recording an unfinished restore would suspend the backups of members that serve.
+                catchUp(
+                        cluster,
+                        read(cluster, api.statefulSet())
+                                .filter(last -> last.finished || !last.started));
             } catch (OperatorException | IOException failed) {
                 // Backups need no API rights, and a restore reports the cause.
                 LOG.debug("cannot read StatefulSet {}", spec.get().label(), failed);
@@ -83,8 +89,8 @@ public record RestoreAnnotation(
     }
 
     /// Records a restore that another pod or machine has begun or finished.
-    static void catchUp(Cluster cluster, JsonNode set) throws IOException, InterruptedException {
-        var saved = read(cluster, set);
+    static void catchUp(Cluster cluster, Optional<RestoreAnnotation> saved)
+            throws IOException, InterruptedException {
         if (saved.isPresent() && saved.get().update(cluster).isPresent()) {
             var _ = DataReplacement.update(cluster.state(), () -> saved.get().update(cluster));
         }

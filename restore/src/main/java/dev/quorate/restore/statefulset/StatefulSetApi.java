@@ -29,6 +29,15 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
         var config =
                 Kubeconfig.find(
                         spec.kubeconfig(), spec.context(), variables, "rbac.restoreStatefulSet");
+        // Another Kubernetes cluster may have a StatefulSet with the same name and etcd cluster ID.
+        if (config.contexts() > 1 && spec.context().isEmpty()) {
+            throw ErrorCode.CONFIG_INVALID.error(
+                    "the kubeconfig has several contexts, and the spec does not say which one has"
+                            + " StatefulSet "
+                            + spec.label(),
+                    "kubectl config get-contexts  # set external.statefulSet.context in the spec to"
+                            + " one of them, and register the spec again");
+        }
         return new StatefulSetApi(spec, new KubeClient(config, timeout));
     }
 

@@ -64,7 +64,7 @@ record StatefulSetMembers(
             // A hook may remove each member whose pod stops, so the longest list counts.
             int replicas = set.at("/spec/replicas").asInt(1);
             int count =
-                    saved.filter(last -> !last.finished())
+                    saved.filter(last -> !last.started())
                             .map(last -> last.peers().size())
                             .orElse(
                                     replicas > 0
@@ -88,6 +88,16 @@ record StatefulSetMembers(
                 throw new IllegalArgumentException(
                         "etcd has %d members, but the StatefulSet has %d pods"
                                 .formatted(known.size(), count));
+            }
+            var next = EtcdPod.of(api.spec(), set, count, configMaps).mounts().getFirst().claim();
+            if (known.isEmpty()
+                    && saved.filter(last -> last.peers().size() == count).isEmpty()
+                    && api.get("persistentvolumeclaims", next).isPresent()) {
+                throw api.refusal(
+                        "etcd does not respond, and claim %s may belong to a member that would later start with its old data"
+                                .formatted(next),
+                        "scale the StatefulSet to the number of members, or delete that claim if"
+                                + " its member was removed");
             }
             var peers =
                     Stream.concat(lists.stream(), Stream.of(own))
@@ -158,6 +168,13 @@ record StatefulSetMembers(
                     "it has whenScaled: Delete, so stopping the pods would delete their volumes",
                     api.kubectl(
                             "patch statefulset %s -p '{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Retain\"}}}'"
+                                    .formatted(api.spec().name())));
+        }
+        if (pod.commandLine().matches("(?s).*-force-new-cluster(?!=false).*")) {
+            throw api.refusal(
+                    "it has --force-new-cluster, so each pod would start a cluster of its own",
+                    api.kubectl(
+                            "edit statefulset %s  # remove that flag"
                                     .formatted(api.spec().name())));
         }
         for (var variable :

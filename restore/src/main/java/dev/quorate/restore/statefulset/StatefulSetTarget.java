@@ -90,7 +90,7 @@ public final class StatefulSetTarget implements DataTarget {
         this.timeout = options.timeout();
         this.notes = notes;
         this.starting = starting;
-        RestoreAnnotation.catchUp(cluster, set.object());
+        RestoreAnnotation.catchUp(cluster, RestoreAnnotation.read(cluster, set.object()));
     }
 
     @Override
@@ -129,9 +129,22 @@ public final class StatefulSetTarget implements DataTarget {
         onAll(set.pods(), pod -> facts.put(pod.name(), jobs.call(pod, "facts").lines().toList()));
     }
 
+    private List<String> facts(EtcdPod pod) {
+        return facts.getOrDefault(pod.name(), List.of());
+    }
+
     /// The annotation says whether a restore has finished, because the volumes are in use by then.
     private List<Directory> directories(EtcdPod pod, String unfinished) {
-        return facts.getOrDefault(pod.name(), List.of()).stream()
+        // A member that was replaced since the start has no mark, but it does not have the old
+        // data.
+        var replaced =
+                set.pods().stream()
+                                .anyMatch(other ->
+                                        facts(other).contains(". %s started".formatted(unfinished)))
+                        && facts(pod).stream()
+                                .noneMatch(line -> line.startsWith("quorate-staged-" + unfinished));
+        return facts(pod).stream()
+                .filter(line -> !(replaced && line.equals(". - -")))
                 .map(line -> line.split(" ", -1))
                 .filter(fields -> fields.length == 3)
                 .map(fields ->
@@ -158,21 +171,23 @@ public final class StatefulSetTarget implements DataTarget {
         steps.requireVersion(version, set.version());
         var report = report();
         // A running member has a database and a log, wherever its template seems to put them.
+        var serving = report.hosts().getFirst().activity() == Activity.SERVING;
         var lost =
                 set.pods().stream()
                         .filter(pod ->
-                                report.on(pod.name()).incarnation().isEmpty()
-                                        || facts.getOrDefault(pod.name(), List.of())
-                                                .contains("no-log"))
+                                facts(pod).contains("no-log")
+                                        ? serving || pod.mayHideWalDir()
+                                        : serving && report.on(pod.name()).incarnation().isEmpty())
                         .toList();
-        if (2 * lost.size() > set.pods().size()
-                && report.hosts().getFirst().activity() == Activity.SERVING) {
+        if (2 * lost.size() > set.pods().size()) {
+            var data = lost.getFirst().dataDir();
             throw api.refusal(
-                    "etcd is running, but its data or its log is not in "
-                            + lost.getFirst().walDir().map(wal -> wal + " and ").orElse("")
-                            + lost.getFirst().dataDir(),
-                    "set external.statefulSet.dataDir and walDir in the spec to etcd's --data-dir"
-                            + " and --wal-dir");
+                    "etcd's data is not in %s, or its log is not in %s"
+                            .formatted(
+                                    data,
+                                    lost.getFirst().walDir().orElse(data.resolve("member/wal"))),
+                    "set external.statefulSet.dataDir and walDir in the spec to the directories"
+                            + " that etcd uses");
         }
         var request = new Intent.Restore(incarnation, set.placements());
         return new Layout(
@@ -267,6 +282,7 @@ public final class StatefulSetTarget implements DataTarget {
                 new RestoreAnnotation(
                         record.incarnation(),
                         record.origin(),
+                        replicas > 0,
                         finished,
                         record.inPlace().orElseThrow(),
                         set.peers());
@@ -316,12 +332,18 @@ public final class StatefulSetTarget implements DataTarget {
         var _ = requireStopped();
         // The operator may have stopped the pods, and then nothing has been saved yet.
         save(0, false);
-        onAll(
-                set.pods(),
-                pod -> {
-                    var old = report.on(pod.name()).incarnation();
-                    jobs.call(pod, "swap", incarnation, old.isEmpty() ? "unknown" : old);
-                });
+        try {
+            onAll(
+                    set.pods(),
+                    pod -> {
+                        var old = report.on(pod.name()).incarnation();
+                        jobs.call(pod, "swap", incarnation, old.isEmpty() ? "unknown" : old);
+                    });
+        } catch (OperatorException failed) {
+            // If a controller has started the pods, old and restored members would join each other.
+            stop();
+            throw failed;
+        }
     }
 
     /// A member with other data has the right IDs, and could join the restored ones. A volume that
@@ -333,11 +355,12 @@ public final class StatefulSetTarget implements DataTarget {
                 var report = report();
                 if (report.staged().containsKey(member.host())
                         || report.on(member.host()).activity() == Activity.STOPPED) {
+                    stop();
                     throw ErrorCode.QUORUM_LOST.error(
                             "cannot resume the restore: the volume of pod %s does not have the restored data"
                                     .formatted(member.host()),
-                            "The other volumes and the data from before the restore were not"
-                                    + " changed.",
+                            "etcd is stopped, because members with different data would join each"
+                                    + " other. The data from before the restore was not deleted.",
                             DataReplacement.lost(cluster.record()).remedy());
                 }
             }

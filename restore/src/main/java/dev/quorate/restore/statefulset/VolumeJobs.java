@@ -261,7 +261,19 @@ final class VolumeJobs {
                 .forEach(field -> spec.set(field, from.get(field).deepCopy()));
         node.ifPresent(it -> spec.put("nodeName", it));
         if (from.at("/affinity/nodeAffinity").isObject()) {
-            spec.putObject("affinity").set("nodeAffinity", from.at("/affinity/nodeAffinity"));
+            spec.withObject("/affinity").set("nodeAffinity", from.at("/affinity/nodeAffinity"));
+        }
+        // A new claim is bound where its first pod runs, and members must not share a failure
+        // domain.
+        for (var domain : List.of("kubernetes.io/hostname", "topology.kubernetes.io/zone")) {
+            spec.withArray(
+                            "/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution")
+                    .addObject()
+                    .put("weight", 100)
+                    .putObject("podAffinityTerm")
+                    .put("topologyKey", domain)
+                    .withObject("/labelSelector/matchLabels")
+                    .put(LABEL, api.spec().name());
         }
         var container = (ObjectNode) spec.at("/containers/0");
         var own = pod.container().path("securityContext");

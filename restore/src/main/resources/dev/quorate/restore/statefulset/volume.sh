@@ -114,7 +114,7 @@ started() {
     sync "$data/member"
 }
 
-# copy snap|wal QUARANTINE. "." stands for the data that is in place.
+# copy snap|wal QUARANTINE. "." stands for the data that is in place. tar exits with 1 if etcd changes a file.
 copy() {
     directory=$home/$2/member/$1
     [ "$2" != . ] || directory=$data/member/$1
@@ -122,7 +122,8 @@ copy() {
         directory=$logs/$2/wal
         [ "$2" != . ] || directory=$wal
     fi
-    if [ -d "$directory" ]; then tar -c --exclude '*.tmp' -C "$directory" .; fi | gzip -1
+    if [ -d "$directory" ]; then set -- -C "$directory" .; else set -- -T /dev/null; fi
+    tar -c -I 'gzip -1' --exclude '*.tmp' "$@" || [ $? = 1 ]
 }
 
 "$@"

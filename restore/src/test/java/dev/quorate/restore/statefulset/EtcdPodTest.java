@@ -109,6 +109,7 @@ class EtcdPodTest {
 
         assertThat(pod.dataDir()).isEqualTo(Path.of("/data/etcd"));
         assertThat(pod.token()).isEqualTo("given");
+        assertThat(pod.mayHideWalDir()).isTrue();
     }
 
     @ParameterizedTest
@@ -123,6 +124,7 @@ class EtcdPodTest {
                     command: [sh, -c, 'etcd --data-dir /data --wal-dir $LOG']           | set external.statefulSet.walDir
                     command: [sh, -c, 'etcd --data-dir /data/a; etcd --data-dir /data'] | set external.statefulSet.dataDir
                     command: [etcd, --data-dir=/data/tmp/etcd]                          | /data/tmp/etcd is not on a volume
+                    command: [etcd, --data-dir=/data], envFrom: [{secretRef: {name: a}}] | set external.statefulSet.token
                     command: [etcd, --data-dir=/database]                               | /database is not on a volume
                     command: [etcd, --data-dir=/data, --wal-dir=/log]                   | /log is not on a volume
                     command: [etcd, --data-dir=/data, --wal-dir=/data/member/log]       | cannot be renamed

@@ -87,6 +87,13 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
                         ? archiver.filter(Archiver::following)
                         : Optional.<Archiver>empty();
         var newest = log.newest();
+        // After a restore, the newest segment is of the replaced history until something changes.
+        if (following.isPresent()
+                && newest.isPresent()
+                && !ArchiverHeartbeat.follows(
+                        scope.cluster().orElseThrow().state(), newest.get().lineage(), now)) {
+            newest = Optional.empty();
+        }
         // There is no segment until something changes after the archiver's base snapshot.
         var archived =
                 newest.map(LogCatalog.Entry::last)

@@ -119,7 +119,7 @@ final class ExternalFormat {
                                         + " account.");
         var context =
                 keys.keyIf("context", WORD, StatefulSetSpec::context)
-                        .optional("The kubeconfig context. Default: the current context.");
+                        .optional("The kubeconfig context. Required if there are several.");
         return in ->
                 name.read(in)
                         .map(given ->
