@@ -49,9 +49,9 @@ spec:
             - --signing-key=/etc/quorate/signing-key/key.pem
             - --listen={{ ternary "127.0.0.1" "0.0.0.0" $loopback }}:{{ int .Values.daemon.port }}
             - --log-format={{ .Values.daemon.logFormat }}
-          {{- if or .Values.identity.existingSecret .Values.extraEnv }}
           env:
-          {{- end }}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             {{- if .Values.identity.existingSecret }}
             - {name: QUORATE_IDENTITY, value: /etc/quorate/identity/identity.txt}
             {{- end }}

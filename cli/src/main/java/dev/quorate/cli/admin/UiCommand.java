@@ -96,9 +96,12 @@ public final class UiCommand extends BaseCommand {
             terminal()
                     .note(
                             machine.variable("KUBERNETES_SERVICE_HOST").isPresent()
-                                    ? "To open it, first run: kubectl port-forward -n NAMESPACE POD"
-                                            + " "
-                                            + url.getPort()
+                                    ? "To open it, first run: kubectl port-forward -n %s %s %d"
+                                            .formatted(
+                                                    machine.variable("POD_NAMESPACE")
+                                                            .orElse("NAMESPACE"),
+                                                    machine.variable("POD_NAME").orElse("POD"),
+                                                    url.getPort())
                                     : "The link works only if the container uses the host's"
                                             + " network.");
         } else if (url.getScheme().equals("http")) {

@@ -50,7 +50,8 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
             Optional<Instant> currentAsOf,
             boolean usersChanged,
             Optional<String> problem,
-            @JsonIgnore Instant reportedAt) {
+            @JsonIgnore Instant reportedAt,
+            @JsonIgnore String lineage) {
         boolean following() {
             return running
                     && state.equals(ArchiverStatus.State.STREAMING.text())
@@ -86,14 +87,13 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
                 scope.isConfiguredStore()
                         ? archiver.filter(Archiver::following)
                         : Optional.<Archiver>empty();
-        var newest = log.newest();
         // After a restore, the newest segment is of the replaced history until something changes.
-        if (following.isPresent()
-                && newest.isPresent()
-                && !ArchiverHeartbeat.follows(
-                        scope.cluster().orElseThrow().state(), newest.get().lineage(), now)) {
-            newest = Optional.empty();
-        }
+        var newest =
+                log.newest()
+                        .filter(entry ->
+                                following.stream()
+                                        .allMatch(
+                                                at -> at.lineage().equals(entry.lineage().text())));
         // There is no segment until something changes after the archiver's base snapshot.
         var archived =
                 newest.map(LogCatalog.Entry::last)
@@ -133,7 +133,8 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
                 beat.currentAsOf(),
                 beat.usersChanged(),
                 Optional.of(beat.problem()).filter(problem -> !problem.isEmpty()),
-                beat.at());
+                beat.at(),
+                beat.lineage());
     }
 
     private static GapInfo gap(Gap gap) {
