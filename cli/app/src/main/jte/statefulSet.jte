@@ -80,19 +80,13 @@ To roll back the whole cluster in place, follow the next section with `--to-revi
 
 ## Quorum or all data is lost
 
-If a majority of the volumes still have their data, get those pods running instead: that loses nothing. Otherwise, pause any operator or GitOps controller that manages the StatefulSet. If a volume still has data, this command recovers from the most recent copy:
-
-```sh
-quorate dr recover-quorum -c ${name}${book.readOptions()}
-```
-
-Or restore the backups. Check the plan before you confirm it. If etcd has restarted with empty volumes, the latest point is that empty cluster, and the plan names the `--to-revision` to use instead of `--latest`:
+If a majority of the volumes still have their data, get those pods running instead: that loses nothing. Otherwise, pause any operator or GitOps controller that manages the StatefulSet. Then restore the backups. Check the plan before you confirm it. If etcd has restarted with empty volumes, the latest point is that empty cluster, and the plan names the `--to-revision` to use instead of `--latest`:
 
 ```sh
 quorate restore run --latest --in-place -c ${name}${book.readOptions()}
 ```
 
-Both commands scale the StatefulSet to zero and up again, and quarantine the old data on its volumes. If one is interrupted, run it again. Quorate does not back up ${book.owner().alsoNeeded()}; keep a copy elsewhere.
+This scales the StatefulSet to zero and up again, and quarantines the old data on its volumes. If it is interrupted, run it again. Quorate does not back up ${book.owner().alsoNeeded()}; keep a copy elsewhere.
 
 If Kubernetes is lost too, write a snapshot file on any machine. You need Quorate ${book.facts().toolVersion()} or later, and ${book.needed()}:
 

@@ -343,9 +343,8 @@ class StatefulSetRestoreIT {
         kubernetes.workstation().succeed("kubectl create -f - <<'E'\n%s\nE".formatted(original));
         assertThat(etcd.losses(writer)).isEmpty();
 
-        // Only the repaired member has this write and its data.
         etcd.etcdctl("put", "last", "write");
-        kubectl(etcd, "exec etcd-2 -- etcdctl get last");
+        release.awaitArchived(etcd.revision());
         kubernetes
                 .node()
                 .succeed(
@@ -353,8 +352,8 @@ class StatefulSetRestoreIT {
                                 .formatted(etcd.namespace()));
         kubectl(etcd, "delete pod etcd-0 etcd-1");
 
-        assertThat(succeed(release, "dr recover-quorum -c prod --confirm prod").err())
-                .containsPattern("etcd-2 +etcd-2 +\\d+ +exact +selected");
+        assertThat(succeed(release, "restore run -c prod --latest --in-place --confirm prod").err())
+                .contains("every member matches");
 
         assertThat(etcd.losses(writer)).isEmpty();
         assertThat(etcd.etcdctl("get", "last")).contains("write");
