@@ -271,6 +271,11 @@ class StatefulSetRestoreIT {
                 "wait pod etcd-2 --for create --for"
                     + " 'jsonpath={.status.containerStatuses[0].lastState.terminated.reason}=Error'"
                     + " --timeout 3m");
+        // A new pod has never seen this member respond.
+        release.replacePod();
+        assertThat(release.run("cluster", "status", "prod").expect(3).out())
+                .contains("DEGRADED", "2/3 healthy")
+                .doesNotContain("at least");
         kubernetes
                 .workstation()
                 .succeed(repair.replace("FAILED_POD", "etcd-2").replace("HEALTHY_POD", "etcd-0"));

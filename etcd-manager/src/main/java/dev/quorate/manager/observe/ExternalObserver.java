@@ -21,6 +21,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Observes an external cluster through etcd's API alone.
@@ -36,6 +37,10 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
     /// etcd's gRPC proxy forwards the status, but lists only itself, without a header
     /// (`server/proxy/grpcproxy/cluster.go`, 3.6).
     public static final String PROXY = " is a gRPC proxy, which hides the cluster's members";
+
+    /// `NAME-ORDINAL.SERVICE`, or the same with the namespace and `svc`.
+    private static final Pattern POD_NAME =
+            Pattern.compile("([^.]+-)\\d+(\\.[^.]+(\\.[^.]+\\.svc(\\..+)?)?)");
 
     private static final Duration FORMER_PERIOD = Duration.ofDays(1);
 
@@ -302,8 +307,21 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                         .findFirst();
         var state =
                 earlier.isPresent()
+                                || tried.filter(at -> reachesPods(at.url(), endpoints)).isPresent()
                         ? State.UNRESPONSIVE
                         : member.name().isEmpty() ? State.UNSTARTED : State.UNKNOWN;
         return new MemberView(member, Optional.empty(), state, tried);
+    }
+
+    /// Returns whether a URL names a pod of a StatefulSet, and another of its pods responds. A new
+    /// Quorate pod has no earlier observations, and may have been lost with the same node.
+    private static boolean reachesPods(URI url, List<EndpointView> endpoints) {
+        var pod = POD_NAME.matcher(url.getHost());
+        var siblings =
+                pod.matches()
+                        ? Pattern.quote(pod.group(1)) + "\\d+" + Pattern.quote(pod.group(2))
+                        : "";
+        return endpoints.stream()
+                .anyMatch(at -> at.answered().isPresent() && at.url().getHost().matches(siblings));
     }
 }

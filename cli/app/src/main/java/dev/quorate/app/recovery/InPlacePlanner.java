@@ -114,6 +114,7 @@ public final class InPlacePlanner implements Closeable {
                 request,
                 source,
                 origin,
+                report,
                 view,
                 layout,
                 new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty(), false));
@@ -169,7 +170,7 @@ public final class InPlacePlanner implements Closeable {
                         cluster.handle().name(),
                         point.lineage(),
                         selected.revision().orElseThrow());
-        return plan(request, source, origin.toString(), view, layout, choice);
+        return plan(request, source, origin.toString(), report, view, layout, choice);
     }
 
     private boolean resumes(Request request, TargetReport report) throws IOException {
@@ -249,6 +250,7 @@ public final class InPlacePlanner implements Closeable {
             Request request,
             RestoreService.Plan source,
             String origin,
+            TargetReport report,
             ClusterView view,
             DataTarget.Layout placed,
             RecoverySources.Choice choice)
@@ -262,11 +264,18 @@ public final class InPlacePlanner implements Closeable {
         notes.addAll(cluster.specChanges(version));
         if (cluster.restoring()) {
             notes.add(
-                    "This replaces an unfinished restore. Its data is quarantined, and also backed"
-                            + " up if its members have quorum.");
+                    ReplacementPlanner.mayHaveServed(record, report)
+                            ? "This replaces an unfinished restore. Its data is quarantined, and"
+                                    + " also backed up if its members have quorum."
+                            : "This replaces an unfinished restore. Writes to the old members since"
+                                    + " it began are in no backup, but they are quarantined for an"
+                                    + " undo.");
         } else if (request.kind() == Request.Kind.RESTORE) {
             record.inPlace()
                     .filter(last -> last.request().equals(request))
+                    .filter(last ->
+                            !request.arguments().startsWith("time ")
+                                    || last.revision() == restore.point().revision())
                     .ifPresent(last ->
                             notes.add(
                                     "The same restore began at %s and has finished. This runs it again."

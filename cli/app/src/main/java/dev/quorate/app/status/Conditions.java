@@ -112,8 +112,8 @@ public final class Conditions {
                     Condition.of(
                                     Type.NEW_LINEAGE,
                                     "backup",
-                                    "the restored data has no backup; all backups are from before"
-                                            + " the restore")
+                                    "the restored data has no backup in the last listing of the"
+                                            + " store")
                             .withRemedy("quorate backup now -c " + spec.name()));
         }
         EscrowCondition.of(state, spec, recovery.daemonRunning()).ifPresent(conditions::add);

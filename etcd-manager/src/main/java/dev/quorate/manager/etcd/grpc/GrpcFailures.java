@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 
+import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
@@ -126,6 +127,10 @@ final class GrpcFailures {
     }
 
     static String reason(Throwable cause) {
+        // After a cached failure, the JDK's message is only the host name.
+        if (cause instanceof UnknownHostException) {
+            return "unknown host";
+        }
         var message = cause.getMessage();
         return message == null || message.isBlank() ? cause.getClass().getSimpleName() : message;
     }
