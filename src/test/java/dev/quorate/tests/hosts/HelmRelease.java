@@ -88,10 +88,13 @@ public final class HelmRelease {
                                 .formatted(namespace, valueOptions));
     }
 
+    /// Helm 4.2's own `--wait` sometimes fails while the Deployment is still terminating.
     public void uninstall() {
         kubernetes
                 .workstation()
-                .succeed("helm uninstall prod --wait --cascade foreground -n " + namespace);
+                .succeed(
+                        "helm uninstall prod -n %1$s; kubectl wait -n %1$s pod -l app.kubernetes.io/component=daemon --for=delete --timeout=3m"
+                                .formatted(namespace));
     }
 
     /// Runs `quorate` in the daemon's pod.
