@@ -7,6 +7,7 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.Sha256;
 
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Optional;
 
@@ -34,6 +35,14 @@ public record RepositoryLayout(String cluster) {
 
     public ObjectKey escrowSequence() {
         return key("escrow.json");
+    }
+
+    public String controlPlaneFiles() {
+        return cluster + "/control-plane/";
+    }
+
+    public ObjectKey controlPlaneFiles(String node, Instant savedAt) {
+        return key("control-plane/%s/%s.json".formatted(node, BackupId.stamp(savedAt)));
     }
 
     public String successions() {

@@ -204,6 +204,11 @@ public final class BackupRepository {
         return new Escrow(store, layout);
     }
 
+    /// Returns the saved files of the cluster's control plane nodes.
+    public ControlPlaneFiles controlPlaneFiles() {
+        return new ControlPlaneFiles(store, layout);
+    }
+
     /// Records the start of a lineage. An existing record is not changed.
     public void openLineage(LineageManifest clusterManifest, SigningKey key)
             throws IOException, InterruptedException {
