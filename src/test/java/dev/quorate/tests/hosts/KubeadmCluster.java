@@ -6,6 +6,8 @@ import dev.quorate.manager.release.Machine;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.Base64;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -14,8 +16,16 @@ import java.util.stream.Stream;
 public final class KubeadmCluster implements AutoCloseable {
     public static final String ETCD_VERSION = "3.6.16";
 
+    /// The path of the `EncryptionConfiguration` on each node of an encrypted cluster.
+    public static final String ENCRYPTION_CONFIG = "/etc/kubernetes/enc/enc.yaml";
+
     private final TestHosts hosts;
     private final Script script;
+
+    /// The key that encrypts Secrets, as `NAME:BASE64`, or empty without encryption at rest.
+    private String key = "";
+
+    private int keyCount;
 
     private KubeadmCluster(TestHosts hosts) {
         this.hosts = hosts;
@@ -29,13 +39,28 @@ public final class KubeadmCluster implements AutoCloseable {
     /// Starts a control plane, which takes about half a minute per node. Skips the test if this
     /// machine cannot run it.
     public static KubeadmCluster start(int nodes) throws IOException, InterruptedException {
+        return start(nodes, false);
+    }
+
+    /// Starts a control plane that encrypts Secrets at rest with the aescbc key `key1`.
+    public static KubeadmCluster startEncrypted(int nodes)
+            throws IOException, InterruptedException {
+        return start(nodes, true);
+    }
+
+    private static KubeadmCluster start(int nodes, boolean encrypted)
+            throws IOException, InterruptedException {
         assumeTrue(
                 Machine.current().program("micromamba").isPresent(),
                 "kubeadm tests need micromamba, which downloads Kubernetes from conda-forge");
         var hosts = TestHosts.start(nodes);
         try {
             var cluster = new KubeadmCluster(hosts);
-            cluster.script.succeed("init", "h1");
+            if (encrypted) {
+                cluster.script.succeed("init", "h1", cluster.nextKey());
+            } else {
+                cluster.script.succeed("init", "h1");
+            }
             hosts.all().stream().skip(1).forEach(cluster::join);
             return cluster;
         } catch (RuntimeException | Error e) {
@@ -51,6 +76,39 @@ public final class KubeadmCluster implements AutoCloseable {
     /// Installs Kubernetes on an empty host and joins it as a control plane node, through `h1`.
     public void join(TestHost node) {
         script.succeed("join", node.name(), "h1");
+    }
+
+    /// Replaces the encryption key on all hosts as the Kubernetes documentation describes, and
+    /// returns the name of the new key. Afterward, the nodes no longer have the old key.
+    public String rotateEncryptionKey() {
+        if (key.isEmpty()) {
+            throw new IllegalStateException("the cluster does not encrypt Secrets");
+        }
+        var old = key;
+        var next = nextKey();
+        if (hosts.all().size() > 1) {
+            // Every API server must be able to read the new key's values before one writes them.
+            useKeys(old, next);
+        }
+        useKeys(next, old);
+        var kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
+        hosts.host(1)
+                .succeed(
+                        "set -o pipefail; %1$s get secrets -A -o json | %1$s replace -f -"
+                                .formatted(kubectl));
+        useKeys(next);
+        return "key" + keyCount;
+    }
+
+    private String nextKey() {
+        var secret = new byte[32];
+        new SecureRandom().nextBytes(secret);
+        key = "key%d:%s".formatted(++keyCount, Base64.getEncoder().encodeToString(secret));
+        return key;
+    }
+
+    private void useKeys(String... keys) {
+        hosts.all().forEach(node -> run("keys", node, keys));
     }
 
     /// Runs kubectl as admin against a node's API server, and returns its standard output.

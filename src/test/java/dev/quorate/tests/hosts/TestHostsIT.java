@@ -41,11 +41,26 @@ class TestHostsIT {
     }
 
     @Test
-    void secondKubeadmNodeJoinsEtcd() throws Exception {
-        try (var cluster = KubeadmCluster.start(2)) {
+    void secondKubeadmNodeJoinsEtcdAndSharesTheRotatedKey() throws Exception {
+        try (var cluster = KubeadmCluster.startEncrypted(2)) {
             assertThat(cluster.etcdctl(cluster.hosts().host(2), "member", "list").lines())
                     .hasSize(2)
                     .allMatch(member -> member.contains("started"));
+            var first = cluster.hosts().host(1);
+            var second = cluster.hosts().host(2);
+            cluster.kubectl(second, "create", "secret", "generic", "db", "--from-literal=a=b");
+            var key = "/registry/secrets/default/db";
+            assertThat(cluster.etcdctl(first, "get", key, "-w", "fields"))
+                    .contains("k8s:enc:aescbc:v1:key1:");
+
+            assertThat(cluster.rotateEncryptionKey()).isEqualTo("key2");
+
+            assertThat(cluster.etcdctl(first, "get", key, "-w", "fields"))
+                    .contains("k8s:enc:aescbc:v1:key2:");
+            assertThat(second.succeed("cat " + KubeadmCluster.ENCRYPTION_CONFIG))
+                    .doesNotContain("key1");
+            assertThat(cluster.kubectl(second, "get", "secret", "db", "-o", "jsonpath={.data.a}"))
+                    .isEqualTo("Yg==");
         }
     }
 }
