@@ -57,7 +57,7 @@ until kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /readyz; do slee
 Stop the clients, including any Kubernetes API servers. Then, on every node:
 
 ```sh
-systemctl stop etcd
+systemctl stop ${owner.unit()}
 ```
 
 @template.installData(owner)
@@ -65,6 +65,6 @@ systemctl stop etcd
 When all nodes have their data, start etcd on every node, and then the clients:
 
 ```sh
-systemctl start --no-block etcd
+systemctl start --no-block ${owner.unit()}
 ```
 @endif

@@ -249,7 +249,7 @@ public class KubeadmRestoreIT {
                                                         + " true")
                                         .isEmpty()))
                 .isTrue();
-        first.succeed("systemd-run -u blocker flock /run/quorate-kubeadm.lock sleep infinity");
+        first.succeed("systemd-run -u blocker flock /run/quorate-restore.lock sleep infinity");
         assertThat(
                         command.awaitCondition(
                                 () -> nodes.getLast().run("pidof kube-apiserver").exitCode() != 0))

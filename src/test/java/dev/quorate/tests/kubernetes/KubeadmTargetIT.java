@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.DataTarget;
-import dev.quorate.restore.kubeadm.ControlPlane;
-import dev.quorate.restore.kubeadm.KubeadmTarget;
+import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.restore.node.Nodes;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.restores.DataTargetContract;
 
@@ -39,9 +39,8 @@ class KubeadmTargetIT extends DataTargetContract {
 
     @Override
     protected DataTarget open(Cluster cluster) throws Exception {
-        return new KubeadmTarget(
-                cluster,
-                ControlPlane.read(cluster, quorate.stateRoot()),
+        return new NodeTarget(
+                Nodes.read(cluster, quorate.stateRoot()),
                 OPTIONS,
                 InstantSource.system(),
                 ProgressListener.NONE);

@@ -11,7 +11,6 @@ import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.AgeRecipient;
@@ -175,15 +174,8 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                                 .orElseThrow(() ->
                                         usageError(
                                                 "--installation must be kubeadm, kubespray, k3s,"
-                                                        + " rke2, debian or other"));
-        var external =
-                new ExternalSpec(
-                        found.endpoints(),
-                        found.caFile(),
-                        found.client(),
-                        found.login(),
-                        kind,
-                        found.hosts());
+                                                        + " rke2, debian, systemd or other"));
+        var external = found.withInstallation(kind, found.unit());
         print(resolved);
         var secrets = new HashMap<>(nodes.copies(external, terminal()));
         resolved.password()

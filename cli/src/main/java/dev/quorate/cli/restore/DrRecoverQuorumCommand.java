@@ -2,6 +2,8 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ExternalSpec;
 
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +51,7 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = app().openManaged(flow.option.required());
+        try (var cluster = open();
                 var planner =
                         flow.planner(
                                 services(),
@@ -59,7 +61,7 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                                 terminal,
                                 spec.commandLine())) {
 
-            var starter = services().quorumStarter(cluster, terminal);
+            var starter = services().quorumStarter(cluster, planner, terminal);
             if (planner.mayRestart() && flow.change.dryRun) {
                 var intact = starter.intactMembers();
                 if (!intact.isEmpty()) {
@@ -85,5 +87,15 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
             return flow.execute(
                     planner, planner.planRecovery(Optional.ofNullable(from)), true, terminal);
         }
+    }
+
+    /// Refuses a StatefulSet, whose pods Kubernetes restarts and whose runbook has the recovery.
+    private Cluster open() throws IOException {
+        try (var cluster = app().open(flow.option.required())) {
+            if (cluster.spec().external().filter(ExternalSpec::restorableOnHosts).isEmpty()) {
+                cluster.requireManaged();
+            }
+        }
+        return app().open(flow.option.required());
     }
 }

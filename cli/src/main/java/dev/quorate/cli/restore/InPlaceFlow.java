@@ -199,6 +199,14 @@ final class InPlaceFlow {
         var undo =
                 "\nquorate restore undo -c %s  # to return to the state before this command"
                         .formatted(result.cluster());
-        terminal.next("quorate cluster status -c " + result.cluster() + (recovery ? "" : undo));
+        var remaining =
+                result.remainingCommands().stream()
+                        .map(line -> line + "\n")
+                        .collect(Collectors.joining());
+        terminal.next(
+                remaining
+                        + "quorate cluster status -c "
+                        + result.cluster()
+                        + (recovery ? "" : undo));
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
@@ -14,7 +15,6 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.plan.RestoreTarget;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -81,22 +81,6 @@ public final class RestoreRunCommand extends BaseCommand {
     private int restoreInPlace() throws IOException, InterruptedException {
         var target = restore.target(app().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        refuseManualRestore(target);
-        try (var cluster = app().open(flow.option.required());
-                var service =
-                        flow.planner(
-                                services(),
-                                cluster,
-                                restore.specFile(),
-                                caller(),
-                                terminal,
-                                spec.commandLine())) {
-            return flow.execute(service, service.planRestore(target), false, terminal);
-        }
-    }
-
-    /// Prints the owner's procedure for an external cluster that Quorate cannot restore in place.
-    private void refuseManualRestore(RestoreTarget target) throws IOException {
         try (var cluster = app().open(flow.option.required())) {
             var options = RestoreOptions.repeated(spec.commandLine(), cluster.name(), target);
             var command =
@@ -105,12 +89,33 @@ public final class RestoreRunCommand extends BaseCommand {
                                     options.values().stream().flatMap(List::stream).toList());
             var manual = ManualRestore.of(cluster, command, app().clock().instant());
             if (manual.isPresent()) {
-                if (!flow.output.format.document()) {
-                    manual.get().procedure().forEach(terminal()::data);
-                }
-                throw manual.get().refusal();
+                throw printed(manual.get());
+            }
+            try (var service =
+                    flow.planner(
+                            services(),
+                            cluster,
+                            restore.specFile(),
+                            caller(),
+                            terminal,
+                            spec.commandLine())) {
+                return flow.execute(service, service.planRestore(target), false, terminal);
+            } catch (OperatorException refused) {
+                throw refused.code() == ErrorCode.UNIT_UNSUPPORTED && refused.changedNothing()
+                        ? printed(
+                                ManualRestore.after(
+                                        refused, cluster, command, app().clock().instant()))
+                        : refused;
             }
         }
+    }
+
+    /// Prints the owner's procedure for an external cluster that Quorate cannot restore in place.
+    private OperatorException printed(ManualRestore manual) {
+        if (!flow.output.format.document()) {
+            manual.procedure().forEach(terminal()::data);
+        }
+        return manual.refusal();
     }
 
     private int restoreElsewhere(StoreOptions store, ChangeOptions change, OutputOptions output)

@@ -418,14 +418,15 @@ public final class ClusterRegistry {
                         new AdoptedSpec(
                                 stored.name(),
                                 new ExternalSpec(
-                                        after.endpoints(),
-                                        before.caFile(),
-                                        before.client(),
-                                        before.login(),
-                                        before.installation() == ExternalSpec.Installation.OTHER
-                                                ? after.installation()
-                                                : before.installation(),
-                                        after.hosts()),
+                                                after.endpoints(),
+                                                before.caFile(),
+                                                before.client(),
+                                                before.login(),
+                                                before.installation(),
+                                                after.hosts(),
+                                                Optional.empty(),
+                                                before.unit())
+                                        .completedBy(after),
                                 stored.policies()));
     }
 

@@ -211,7 +211,7 @@ public record DataReplacement(
                 case DONE -> {
                     return intact.placements();
                 }
-                case LOST -> throw lost(record);
+                case LOST -> throw lost(record, target.recoversQuorum());
             }
             applied.accept(phase);
             if (phase != Phase.VERIFY) {
@@ -225,12 +225,14 @@ public record DataReplacement(
     }
 
     /// Returns the error for a replacement in phase [Phase#LOST].
-    public static OperatorException lost(ClusterRecord record) {
+    ///
+    /// @param recoversQuorum see [DataTarget#recoversQuorum]
+    public static OperatorException lost(ClusterRecord record, boolean recoversQuorum) {
         return ErrorCode.QUORUM_LOST.error(
                 "cannot resume the restore: its members were started and may have served clients,"
                         + " but most of them are unreachable or have lost their data",
                 "The remaining members and the data from before the restore were not changed.",
-                (!record.external()
+                (recoversQuorum
                                 ? "quorate dr recover-quorum -c %s  # recovers from the remaining"
                                         + " members"
                                 : record.inPlace().orElseThrow().request().equals(Request.UNDO)

@@ -31,6 +31,11 @@ public interface DataTarget extends AutoCloseable {
     /// Returns the etcd version that the members last ran.
     EtcdVersion version() throws IOException, InterruptedException;
 
+    /// Returns whether `dr recover-quorum` supports this target.
+    default boolean recoversQuorum() {
+        return true;
+    }
+
     /// Places the members of a new incarnation. Changes nothing.
     ///
     /// @param version the etcd version that the new data needs
@@ -60,6 +65,12 @@ public interface DataTarget extends AutoCloseable {
     ///
     /// @param target becomes the copy of `member`; only its parent exists
     void fetch(TargetReport.Copy copy, Path target) throws IOException, InterruptedException;
+
+    /// Updates the spec after the last phase, and returns the commands that the cluster's owner
+    /// still has to run.
+    default List<String> conclude(Intent.Restore request) throws IOException, InterruptedException {
+        return List.of();
+    }
 
     /// Removes anything that the target has started in order to reach the data.
     @Override

@@ -22,6 +22,7 @@ import java.util.function.UnaryOperator;
 /// @param installation selects the restore procedure in the runbook
 /// @param hosts the nodes on which Quorate may run commands; see [#host]
 /// @param statefulSet present if the installation is `STATEFULSET`
+/// @param unit the systemd unit that runs etcd, if the spec names it; see [#systemdUnit]
 public record ExternalSpec(
         List<URI> endpoints,
         Optional<Path> caFile,
@@ -29,7 +30,8 @@ public record ExternalSpec(
         Optional<Login> login,
         Installation installation,
         List<HostSpec> hosts,
-        Optional<StatefulSetSpec> statefulSet) {
+        Optional<StatefulSetSpec> statefulSet,
+        Optional<String> unit) {
     /// The name of the file, in the cluster's state, with a client certificate and key from a node.
     public static final String COPIED_CLIENT_FILE = "etcd-client.pem";
 
@@ -46,7 +48,15 @@ public record ExternalSpec(
             Optional<Login> login,
             Installation installation,
             List<HostSpec> hosts) {
-        this(endpoints, caFile, client, login, installation, hosts, Optional.empty());
+        this(
+                endpoints,
+                caFile,
+                client,
+                login,
+                installation,
+                hosts,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /// Creates settings without hosts.
@@ -70,7 +80,48 @@ public record ExternalSpec(
 
     public ExternalSpec withHosts(List<HostSpec> wanted) {
         return new ExternalSpec(
-                endpoints, caFile, client, login, installation, wanted, statefulSet);
+                endpoints, caFile, client, login, installation, wanted, statefulSet, unit);
+    }
+
+    public ExternalSpec withEndpoints(List<URI> wanted) {
+        return new ExternalSpec(
+                wanted, caFile, client, login, installation, hosts, statefulSet, unit);
+    }
+
+    /// @param service ignored unless systemd runs this installation
+    public ExternalSpec withInstallation(Installation wanted, Optional<String> service) {
+        return new ExternalSpec(
+                endpoints,
+                caFile,
+                client,
+                login,
+                wanted,
+                hosts,
+                statefulSet,
+                service.filter(_ -> wanted.usesSystemd()));
+    }
+
+    /// Takes the installation and the unit from a discovery, unless they are known.
+    public ExternalSpec completedBy(ExternalSpec found) {
+        return withInstallation(
+                installation == Installation.OTHER ? found.installation : installation,
+                unit.or(found::unit));
+    }
+
+    /// Returns the unit that runs etcd, if systemd runs this installation.
+    public Optional<String> systemdUnit() {
+        return Optional.of(unit.orElse("etcd.service")).filter(_ -> installation.usesSystemd());
+    }
+
+    /// Returns whether Quorate can replace the data of this installation, if the spec has its
+    /// hosts.
+    public boolean restorableOnHosts() {
+        return installation == Installation.KUBEADM || installation.usesSystemd();
+    }
+
+    /// Returns whether Quorate replaces the data of this cluster over SSH.
+    public boolean restoresOnHosts() {
+        return restorableOnHosts() && !hosts.isEmpty();
     }
 
     /// Replaces the path of every credential file.
@@ -84,7 +135,8 @@ public record ExternalSpec(
                 login.map(user -> new Login(user.user(), change.apply(user.passwordFile()))),
                 installation,
                 hosts,
-                statefulSet);
+                statefulSet,
+                unit);
     }
 
     /// A PEM certificate and its private key.
@@ -100,8 +152,14 @@ public record ExternalSpec(
         K3S,
         RKE2,
         DEBIAN,
+        SYSTEMD,
         STATEFULSET,
         OTHER;
+
+        /// Returns whether etcd is a systemd unit of its own.
+        public boolean usesSystemd() {
+            return this == KUBESPRAY || this == DEBIAN || this == SYSTEMD;
+        }
 
         /// Returns the name used in specs and output.
         public String label() {

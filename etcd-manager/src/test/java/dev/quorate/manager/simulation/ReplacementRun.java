@@ -253,7 +253,7 @@ final class ReplacementRun implements AutoCloseable {
                 ReplacementPlanner.course(
                         record, report, request, state.hasSnapshot(record.incarnation()));
         if (course == Course.REFUSE) {
-            throw DataReplacement.lost(record);
+            throw DataReplacement.lost(record, true);
         }
         if (course == Course.BEGIN
                 && request.kind() == Request.Kind.RECOVERY

@@ -87,6 +87,15 @@ public final class ExternalSteps {
         this.notes = notes;
     }
 
+    /// Refuses a cluster whose members are not the hosts in its spec.
+    public static OperatorException wrongHosts(Cluster cluster, String reason) {
+        return ErrorCode.CONTROL_PLANE_INVALID.error(
+                "cannot restore cluster \"%s\" in place: %s"
+                        .formatted(cluster.name(), Text.printable(reason)),
+                "quorate cluster adopt %1$s --ssh USER@HOST,...  # adds hosts; while etcd is down, edit `hosts` in %2$s\nquorate dr runbook -c %1$s  # or restore by hand"
+                        .formatted(cluster.name(), cluster.state().specFile()));
+    }
+
     /// Refuses data that the members' etcd cannot run. Their owner chooses the version.
     public void requireVersion(EtcdVersion needed, EtcdVersion running) {
         if (!needed.equals(running.runnable())) {

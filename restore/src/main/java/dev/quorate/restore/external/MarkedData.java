@@ -1,6 +1,6 @@
 package dev.quorate.restore.external;
 
-import dev.quorate.manager.host.ssh.KubeadmNode.Directory;
+import dev.quorate.manager.host.ssh.ExternalNode.Directory;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.replace.TargetReport.Activity;

@@ -1,6 +1,7 @@
 package dev.quorate.restore.kubeadm;
 
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.external.EtcdNode;
 
 import java.util.List;
 import java.util.Optional;
@@ -9,18 +10,9 @@ import java.util.regex.Pattern;
 
 /// The settings of a member, from the manifest that kubeadm wrote.
 ///
-/// @param peerUrl the value of `--initial-advertise-peer-urls`
 /// @param dataDir the data directory on the node
 /// @param caFile the file on the node with the CA of etcd's clients
-/// @param initialCluster the members when this one was added, as `name=url`
-public record EtcdManifest(
-        String text,
-        String member,
-        String peerUrl,
-        String dataDir,
-        String caFile,
-        List<String> initialCluster,
-        EtcdVersion version) {
+public record EtcdManifest(String text, EtcdNode.Member member, String dataDir, String caFile) {
     private static final Pattern TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
     private static final Pattern CLUSTER =
             Pattern.compile("(?m)^( *- +)[\"']?--initial-cluster=.*(\\R)");
@@ -44,22 +36,17 @@ public record EtcdManifest(
         var manifest =
                 new EtcdManifest(
                         text,
-                        required(pod, "name"),
-                        required(pod, "initial-advertise-peer-urls"),
+                        new EtcdNode.Member(
+                                required(pod, "name"),
+                                required(pod, "initial-advertise-peer-urls"),
+                                List.of(required(pod, "initial-cluster").split(",")),
+                                Optional.empty(),
+                                version.orElseThrow(
+                                        () -> unusable("has no etcd version in its image tag"))),
                         pod.hostPath(required(pod, "data-dir"))
                                 .orElseThrow(() -> unusable("mounts no hostPath at --data-dir")),
                         pod.hostPath(directory).orElse(directory)
-                                + ca.substring(directory.length()),
-                        List.of(required(pod, "initial-cluster").split(",")),
-                        version.orElseThrow(
-                                () -> unusable("has no etcd version in its image tag")));
-        // The name becomes part of file names on this machine.
-        if (!manifest.member().matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
-            throw unusable("has an unusable --name");
-        }
-        if (manifest.peerUrl().contains(",")) {
-            throw unusable("has more than one peer URL");
-        }
+                                + ca.substring(directory.length()));
         // The edit must not fail after the control plane has been stopped.
         var _ = manifest.joining("member=https://192.0.2.1:2380");
         return manifest;

@@ -4,15 +4,13 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -272,17 +270,9 @@ record StatefulSetMembers(
     long clusterId() {
         var ids = ByteBuffer.allocate(Long.BYTES * peers.size());
         peers.stream()
-                .map(peer -> id((peer.peerUrl() + token).getBytes(StandardCharsets.UTF_8)))
+                .map(peer -> MemberId.ofBootstrap(peer.peerUrl(), token).value())
                 .sorted(Long::compareUnsigned)
                 .forEach(ids::putLong);
-        return id(ids.array());
-    }
-
-    private static long id(byte[] input) {
-        try {
-            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(input)).getLong();
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+        return MemberId.hash(ids.array());
     }
 }

@@ -10,7 +10,7 @@ import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
-import dev.quorate.manager.host.ssh.KubeadmNode.Directory;
+import dev.quorate.manager.host.ssh.ExternalNode.Directory;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.replace.DataReplacement;
@@ -157,6 +157,11 @@ public final class StatefulSetTarget implements DataTarget {
                                         ? "finished"
                                         : fields[2]))
                 .toList();
+    }
+
+    @Override
+    public boolean recoversQuorum() {
+        return false;
     }
 
     @Override
@@ -361,7 +366,7 @@ public final class StatefulSetTarget implements DataTarget {
                                     .formatted(member.host()),
                             "etcd is stopped, because members with different data would join each"
                                     + " other. The data from before the restore was not deleted.",
-                            DataReplacement.lost(cluster.record()).remedy());
+                            DataReplacement.lost(cluster.record(), false).remedy());
                 }
             }
         }

@@ -143,14 +143,15 @@ public final class ConnectionSettings {
                                                         .toAbsolutePath()
                                                         .normalize()))
                                 .or(() -> discovered.flatMap(ExternalSpec::login)),
-                        discovered.map(ExternalSpec::installation).orElse(Installation.OTHER),
+                        Installation.OTHER,
                         discovered.map(ExternalSpec::hosts).orElse(List.of()));
         var source =
                 Stream.concat(
                                 found.map(EtcdDiscovery.Found::source).stream(),
                                 usedVariables.stream())
                         .reduce((first, second) -> first + ", " + second);
-        return new Resolved(spec, source, notes, password);
+        return new Resolved(
+                discovered.map(spec::completedBy).orElse(spec), source, notes, password);
     }
 
     private Optional<Path> path(Optional<Path> flag, Optional<Path> discovered, String variable) {

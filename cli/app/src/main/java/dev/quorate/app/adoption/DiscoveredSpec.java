@@ -7,6 +7,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.restore.external.ServerSettings;
 
 import java.io.IOException;
 import java.net.URI;
@@ -19,20 +20,20 @@ import java.util.stream.Stream;
 
 /// Derives the settings of a client from the settings of an etcd server.
 final class DiscoveredSpec {
-    private final EtcdSettings settings;
+    private final ServerSettings settings;
     private final NodeFiles files;
     private final Function<Path, Optional<Path>> hostPath;
     private final List<String> notes = new ArrayList<>();
 
     /// @param hostPath translates the paths in the settings
     DiscoveredSpec(
-            EtcdSettings settings, NodeFiles files, Function<Path, Optional<Path>> hostPath) {
+            ServerSettings settings, NodeFiles files, Function<Path, Optional<Path>> hostPath) {
         this.settings = settings;
         this.files = files;
         this.hostPath = hostPath;
     }
 
-    EtcdDiscovery.Found derive(Installation installation, String source) {
+    EtcdDiscovery.Found derive(Installation installation, Optional<String> unit, String source) {
         var listening = settings.urls("listen-client-urls");
         if (listening.isEmpty()) {
             throw AdoptionErrors.badInput(
@@ -70,7 +71,8 @@ final class DiscoveredSpec {
             }
         }
         return new EtcdDiscovery.Found(
-                new ExternalSpec(List.of(url), ca, client, Optional.empty(), installation),
+                new ExternalSpec(List.of(url), ca, client, Optional.empty(), installation)
+                        .withInstallation(installation, unit),
                 source,
                 notes,
                 settings.get("name"),

@@ -7,6 +7,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.restore.external.ServerSettings;
 
 import java.io.IOException;
 import java.net.URI;
@@ -120,6 +121,7 @@ public final class EtcdDiscovery {
     private Found fromProcess(RunningEtcd process) throws IOException {
         var settings = process.settings();
         var certificate = settings.get("cert-file").orElse("");
+        var unit = process.unit();
         Installation installation;
         if (certificate.contains("/rancher/rke2/")) {
             installation = Installation.RKE2;
@@ -131,12 +133,12 @@ public final class EtcdDiscovery {
                 && files.isVisible(root.resolve(DEBIAN_DEFAULTS))) {
             installation = Installation.DEBIAN;
         } else {
-            installation = Installation.OTHER;
+            installation = unit.isPresent() ? Installation.SYSTEMD : Installation.OTHER;
         }
         var kind =
                 installation == Installation.OTHER ? "" : " (%s)".formatted(describe(installation));
         return new DiscoveredSpec(settings, files, process::hostPath)
-                .derive(installation, "etcd process " + process.pid() + kind + where());
+                .derive(installation, unit, "etcd process " + process.pid() + kind + where());
     }
 
     private String where() {
@@ -194,16 +196,14 @@ public final class EtcdDiscovery {
                                 "trusted-ca-file", tls + "server-ca.crt");
                 var values = new HashMap<>(settings);
                 try {
-                    var written =
-                            EtcdSettings.ofConfigFile(
-                                    files, root.resolve(server + "/db/etcd/config"));
+                    var written = files.readConfig(root.resolve(server + "/db/etcd/config"));
                     Stream.of("name", "advertise-client-urls")
                             .forEach(name ->
                                     written.get(name).ifPresent(value -> values.put(name, value)));
                 } catch (IOException _) {
                     // Only discovery over SSH needs these values, and reports their absence.
                 }
-                return fromFiles(new EtcdSettings(values), installation, server);
+                return fromFiles(new ServerSettings(values), installation, server);
             }
             if (exists(server + "/db/state.db")) {
                 throw badInput(
@@ -226,7 +226,7 @@ public final class EtcdDiscovery {
                 var file = root.resolve(location.getKey());
                 try {
                     return fromFiles(
-                            EtcdSettings.ofLines(files.read(file)),
+                            ServerSettings.ofLines(files.read(file)),
                             location.getValue(),
                             location.getKey());
                 } catch (IOException e) {
@@ -248,7 +248,7 @@ public final class EtcdDiscovery {
                                 + USE_FLAGS);
     }
 
-    private Found fromFiles(EtcdSettings settings, Installation installation, String location) {
+    private Found fromFiles(ServerSettings settings, Installation installation, String location) {
         return new DiscoveredSpec(
                         settings,
                         files,
@@ -258,6 +258,7 @@ public final class EtcdDiscovery {
                                         .map(absolute -> RunningEtcd.below(root, absolute)))
                 .derive(
                         installation,
+                        Optional.empty(),
                         "%s (%s)".formatted(root.resolve(location), describe(installation))
                                 + where());
     }
@@ -278,7 +279,7 @@ public final class EtcdDiscovery {
             case KUBESPRAY -> "Kubespray";
             case RKE2 -> "RKE2";
             case DEBIAN -> "Debian package";
-            case K3S, STATEFULSET, OTHER -> installation.label();
+            case K3S, SYSTEMD, STATEFULSET, OTHER -> installation.label();
         };
     }
 }

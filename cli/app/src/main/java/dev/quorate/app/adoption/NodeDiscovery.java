@@ -11,7 +11,6 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DnsLabel;
@@ -92,8 +91,7 @@ public final class NodeDiscovery {
         if (local) {
             var found = new EtcdDiscovery(Path.of("/")).discover();
             nodes.add(new Node(Optional.empty(), new NodeFiles.Local(), found));
-            // Only kubeadm's nodes are restored in place.
-            if (remote.isEmpty() && found.spec().installation() != Installation.KUBEADM) {
+            if (remote.isEmpty() && !found.spec().restorableOnHosts()) {
                 return Optional.of(found);
             }
         }
@@ -174,14 +172,15 @@ public final class NodeDiscovery {
         }
         return new Found(
                 new ExternalSpec(
-                        Stream.concat(before.stream(), urls.stream()).distinct().toList(),
-                        base.caFile(),
-                        base.client(),
-                        base.login(),
-                        base.installation() == Installation.OTHER
-                                ? own.installation()
-                                : base.installation(),
-                        hosts(base.hosts())),
+                                Stream.concat(before.stream(), urls.stream()).distinct().toList(),
+                                base.caFile(),
+                                base.client(),
+                                base.login(),
+                                base.installation(),
+                                hosts(base.hosts()),
+                                Optional.empty(),
+                                base.unit())
+                        .completedBy(own),
                 nodes.stream().map(node -> node.found().source()).collect(Collectors.joining("\n")),
                 nodes.stream().flatMap(node -> node.found().notes().stream()).distinct().toList(),
                 Optional.empty(),

@@ -1,5 +1,8 @@
 package dev.quorate.app.adoption;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.restore.external.ServerSettings;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -12,6 +15,16 @@ import java.util.List;
 interface NodeFiles {
     /// Reads a file as UTF-8, and replaces invalid bytes.
     String read(Path file) throws IOException;
+
+    /// Reads the YAML file of etcd's `--config-file`.
+    default ServerSettings readConfig(Path file) throws IOException {
+        return ServerSettings.ofYaml(read(file))
+                .orElseThrow(() ->
+                        AdoptionErrors.badInput(
+                                ErrorCode.DISCOVERY_FAILED,
+                                "etcd's configuration file %s is not valid YAML".formatted(file),
+                                EtcdDiscovery.USE_FLAGS));
+    }
 
     Path readLink(Path link) throws IOException;
 

@@ -1,5 +1,7 @@
 package dev.quorate.app.adoption;
 
+import dev.quorate.restore.external.ServerSettings;
+
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -18,6 +20,8 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
     /// `UID_MIN` in login.defs(5).
     private static final long FIRST_LOGIN_UID = 1000;
 
+    private static final Pattern UNIT =
+            Pattern.compile("(?m):(?:/[^/\\n]+\\.slice)+/([\\w@:.-]+\\.service)$");
     private static final Pattern UID = Pattern.compile("(?m)^Uid:\\s+(\\d+)");
 
     /// Lists the etcd servers, in the order of their pids.
@@ -60,7 +64,7 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
 
     /// Returns whether Quorate started this process. It keeps a record next to each data directory.
     boolean isManaged() {
-        return EtcdSettings.of(List.of(), command)
+        return ServerSettings.of(List.of(), command)
                 .get("data-dir")
                 .filter(data -> files.isVisible(inside(Path.of(data + ".quorate.json"))))
                 .isPresent();
@@ -79,6 +83,22 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
         return line.find() ? Long.parseLong(line.group(1)) : Long.MAX_VALUE;
     }
 
+    /// Returns the systemd service whose main process this is. A process that was started by hand
+    /// can be in the control group of any service.
+    Optional<String> unit() throws IOException {
+        if (!files.isVisible(proc("cgroup"))
+                || !files.read(proc("status")).matches("(?s).*\\nPPid:\\s+1\\n.*")
+                || strings(files.read(proc("environ"))).stream()
+                        .anyMatch(variable ->
+                                variable.matches("SYSTEMD_EXEC_PID=(?!%d$).*".formatted(pid)))) {
+            return Optional.empty();
+        }
+        return UNIT.matcher(files.read(proc("cgroup")))
+                .results()
+                .map(found -> found.group(1))
+                .findFirst();
+    }
+
     /// Returns whether the addresses of this process mean the same here.
     boolean sharesNetwork() throws IOException {
         try {
@@ -91,14 +111,14 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
     }
 
     /// With a configuration file, etcd ignores all other flags and variables.
-    EtcdSettings settings() throws IOException {
-        var settings = EtcdSettings.of(strings(files.read(proc("environ"))), command);
+    ServerSettings settings() throws IOException {
+        var settings = ServerSettings.of(strings(files.read(proc("environ"))), command);
         var file = settings.get("config-file");
         if (file.isEmpty()) {
             return settings;
         }
         var path = Path.of(file.get());
-        return EtcdSettings.ofConfigFile(files, hostPath(path).orElse(inside(path)));
+        return files.readConfig(hostPath(path).orElse(inside(path)));
     }
 
     /// Returns a path to the same file that stays valid when etcd restarts, or empty if the file

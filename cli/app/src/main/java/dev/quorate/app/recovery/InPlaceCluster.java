@@ -30,9 +30,9 @@ import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.restore.kubeadm.ControlPlane;
-import dev.quorate.restore.kubeadm.KubeadmTarget;
 import dev.quorate.restore.kubernetes.KubeClient;
+import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.statefulset.StatefulSetApi;
 import dev.quorate.restore.statefulset.StatefulSetTarget;
 
@@ -99,14 +99,10 @@ record InPlaceCluster(
                             progress,
                             id -> openLineage(app, cluster, id));
         } else {
-            try (var _ = progress.task("Reading the manifests on the nodes")) {
+            try (var _ = progress.task("Reading etcd's configuration on the nodes")) {
                 target =
-                        new KubeadmTarget(
-                                cluster,
-                                ControlPlane.read(cluster, app.stateRoot()),
-                                run,
-                                app.clock(),
-                                progress);
+                        new NodeTarget(
+                                Nodes.read(cluster, app.stateRoot()), run, app.clock(), progress);
             }
         }
         InPlaceCluster opened = null;
@@ -251,13 +247,28 @@ record InPlaceCluster(
                 .as(Failure.REFUSED);
     }
 
-    void requireNoQuorum(ClusterView view) {
-        if (QuorumStarter.hasQuorum(view)) {
+    /// Returns whether most members have vanished from an external cluster. A node that lost its
+    /// data may then have bootstrapped an empty cluster, whose quorum means nothing.
+    boolean lostMembers() throws IOException {
+        return !handle.knownMembers().former().isEmpty();
+    }
+
+    /// @param from the source that the operator has named
+    void requireNoQuorum(ClusterView view, Optional<String> from) throws IOException {
+        if (QuorumStarter.hasQuorum(view)
+                && !(lostMembers()
+                        && from.filter(name -> !name.equals(RecoverySource.BACKUP)).isPresent())) {
             throw refused(
                     ErrorCode.NOT_APPLICABLE,
                     "cluster \"%s\" has quorum, so there is nothing to recover",
                     "quorate cluster status -c %1$s  # shows how to repair the other members\n"
-                        + "quorate restore plan -c %1$s --to-time now-15m  # if the data is wrong");
+                        + "quorate restore plan -c %1$s --to-time now-15m  # if the data is wrong"
+                            + (lostMembers()
+                                    ? "\n"
+                                            + "quorate dr recover-quorum -c %1$s --from MEMBER"
+                                            + " --dry-run  # if a member that vanished from the"
+                                            + " member list has the data"
+                                    : ""));
         }
     }
 

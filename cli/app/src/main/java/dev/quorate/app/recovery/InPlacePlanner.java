@@ -25,6 +25,8 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.Restorer;
+import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RevisionBump;
 
@@ -86,6 +88,13 @@ public final class InPlacePlanner implements Closeable {
     /// Returns whether starting the intact members may restore quorum without a replacement.
     public boolean mayRestart() {
         return !cluster.restoring() && cluster.options().specFile().isEmpty();
+    }
+
+    /// Returns the nodes of an external cluster.
+    public Optional<Nodes> nodes() {
+        return cluster.target() instanceof NodeTarget target
+                ? Optional.of(target.nodes())
+                : Optional.empty();
     }
 
     /// Plans `restore run --in-place`.
@@ -153,7 +162,7 @@ public final class InPlacePlanner implements Closeable {
                                                 + " be restored"));
         var view = cluster.observe();
         if (request.kind() == Request.Kind.RECOVERY) {
-            cluster.requireNoQuorum(view);
+            cluster.requireNoQuorum(view, from);
         }
         var layout = cluster.layout(cluster.version());
         var work =
@@ -186,7 +195,7 @@ public final class InPlacePlanner implements Closeable {
         return switch (ReplacementPlanner.course(record, report, request, cluster.hasSnapshot())) {
             case BEGIN -> false;
             case RESUME -> true;
-            case REFUSE -> throw DataReplacement.lost(record);
+            case REFUSE -> throw DataReplacement.lost(record, cluster.target().recoversQuorum());
         };
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /// The result of an in-place restore.
@@ -14,6 +15,7 @@ import java.util.Optional;
 ///   before the restore
 /// @param outageSeconds from stopping the first old member until all new ones were healthy; empty
 ///   if the outage may have begun earlier
+/// @param remainingCommands the commands that the owner of an external cluster still has to run
 public record InPlaceResult(
         String cluster,
         Optional<String> operation,
@@ -25,4 +27,5 @@ public record InPlaceResult(
         Optional<Long> keys,
         boolean matchesSource,
         Optional<String> savedBackup,
-        Optional<Duration> outageSeconds) {}
+        Optional<Duration> outageSeconds,
+        List<String> remainingCommands) {}

@@ -111,7 +111,7 @@ record InPlaceRun(InPlaceCluster cluster) {
                         staging.close();
                         var view = cluster.observe();
                         if (work.order().request().kind() == Request.Kind.RECOVERY) {
-                            cluster.requireNoQuorum(view);
+                            cluster.requireNoQuorum(view, work.from());
                         }
                         var saved =
                                 served && QuorumStarter.hasQuorum(view)
@@ -151,6 +151,7 @@ record InPlaceRun(InPlaceCluster cluster) {
                     "only %d of the %d restored members are reachable and have their data"
                             .formatted(members.size(), last.placements().size()));
         }
+        var remaining = cluster.target().conclude(record.restore());
         // Without a backup in the new lineage, --latest would mean the data that was just replaced.
         var installed = started(last.at()).flatMap(source::installed);
         var _ =
@@ -190,7 +191,8 @@ record InPlaceRun(InPlaceCluster cluster) {
                 Optional.of(Duration.between(begun, serving.get()))
                         .filter(_ ->
                                 !cluster.restoring()
-                                        && last.request().kind() != Request.Kind.RECOVERY));
+                                        && last.request().kind() != Request.Kind.RECOVERY),
+                remaining);
     }
 
     /// A host that the cluster has left stays in the spec while it is reachable, because an undo

@@ -12,7 +12,6 @@ import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.DiskSpaceCheck;
 
@@ -46,9 +45,7 @@ public record InPlaceService(
         var spec = cluster.spec();
         if (cluster.record().state() != State.ACTIVE
                 || spec.accessibleHosts().isEmpty()
-                || spec.external()
-                        .filter(external -> external.installation() != Installation.KUBEADM)
-                        .isPresent()) {
+                || spec.external().filter(external -> !external.restorableOnHosts()).isPresent()) {
             return false;
         }
         var options =

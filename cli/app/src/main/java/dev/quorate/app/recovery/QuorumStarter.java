@@ -3,6 +3,7 @@ package dev.quorate.app.recovery;
 import dev.quorate.Deadline;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
@@ -10,19 +11,30 @@ import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.MemberService;
 import dev.quorate.app.cluster.Timeouts;
+import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.node.Nodes;
+import dev.quorate.restore.systemd.SystemdNode;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /// Tries to regain quorum by starting the members whose data is intact, which loses nothing.
+///
+/// @param nodes present for an external cluster
 public record QuorumStarter(
-        ChangeService changes, MemberService members, Cluster cluster, ProgressListener progress) {
+        ChangeService changes,
+        MemberService members,
+        Cluster cluster,
+        Optional<Nodes> nodes,
+        ProgressListener progress) {
     /// Several election timeouts, so that an election is not mistaken for lost quorum.
     private static final Duration ELECTION = Duration.ofSeconds(10);
 
@@ -34,6 +46,9 @@ public record QuorumStarter(
     public List<String> intactMembers() throws IOException, InterruptedException {
         if (hasQuorum(cluster.observe(AppContext.PROBE_TIMEOUT))) {
             return List.of();
+        }
+        if (nodes.isPresent()) {
+            return nodes.get().restartable().stream().map(node -> node.member().name()).toList();
         }
         return this.members
                 .plan(cluster, MemberService.ProcessAction.START, List.of(), Optional.empty())
@@ -50,6 +65,9 @@ public record QuorumStarter(
     /// Returns a result if starting members has restored quorum.
     public Optional<ChangeResult> start(Caller caller, Timeouts timeouts)
             throws IOException, InterruptedException {
+        if (nodes.isPresent()) {
+            return startUnits(caller, timeouts);
+        }
         var members = intactMembers();
         var result = Optional.<ChangeResult>empty();
         if (!members.isEmpty()) {
@@ -69,6 +87,42 @@ public record QuorumStarter(
             }
         }
         return awaitElection() ? result : Optional.empty();
+    }
+
+    private Optional<ChangeResult> startUnits(Caller caller, Timeouts timeouts)
+            throws IOException, InterruptedException {
+        try (var _ =
+                cluster.lock(Role.OPERATION, "dr recover-quorum", caller.user(), timeouts.lock())) {
+            IncompleteLifecycle.requireNotRestoring(cluster.record());
+            var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+            var steps = new ArrayList<ChangeResult.Step>();
+            var begun = Stopwatch.start();
+            for (var node :
+                    hasQuorum(view) ? List.<SystemdNode>of() : nodes.orElseThrow().restartable()) {
+                node.restart();
+                progress.done("Started %s on node %s".formatted(node.etcd(), node.name()));
+                steps.add(
+                        new ChangeResult.Step(
+                                "start " + node.member().name(), "its data is intact", null, null));
+            }
+            // A member answers only after it has loaded its database.
+            var deadline = Deadline.after(steps.isEmpty() ? ELECTION : ELECTION.multipliedBy(6));
+            while (!hasQuorum(view)
+                    && !deadline.expired()
+                    && (!steps.isEmpty() || 2 * view.answers().size() > view.voters().size())) {
+                Deadline.pause(Duration.ofSeconds(1));
+                view = cluster.observe(AppContext.PROBE_TIMEOUT);
+            }
+            return hasQuorum(view) && !steps.isEmpty()
+                    ? Optional.of(
+                            new ChangeResult(
+                                    null,
+                                    cluster.name(),
+                                    steps,
+                                    "quorum restored",
+                                    begun.elapsed()))
+                    : Optional.empty();
+        }
     }
 
     private boolean awaitElection() throws IOException, InterruptedException {

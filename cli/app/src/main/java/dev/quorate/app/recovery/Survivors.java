@@ -155,10 +155,17 @@ final class Survivors implements Closeable {
         }
         int members = ranked.isEmpty() ? 0 : ranked.getFirst().members().size();
         majority =
-                2 * related.stream().filter(directory -> directory.log().complete()).count()
-                        > (members > 0
-                                ? members
-                                : cluster.stored().managed().map(ManagedSpec::members).orElse(0));
+                !cluster.lostMembers()
+                        && 2
+                                        * related.stream()
+                                                .filter(directory -> directory.log().complete())
+                                                .count()
+                                > (members > 0
+                                        ? members
+                                        : cluster.stored()
+                                                .managed()
+                                                .map(ManagedSpec::members)
+                                                .orElse(0));
         var sources = new ArrayList<RecoverySource>();
         for (var directory : ranked) {
             var copy = copy(directory);

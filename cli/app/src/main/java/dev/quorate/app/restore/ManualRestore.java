@@ -3,7 +3,6 @@ package dev.quorate.app.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.spec.ExternalSpec.Installation;
 
 import java.io.IOException;
 import java.net.URI;
@@ -24,54 +23,55 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
     public static Optional<ManualRestore> of(Cluster cluster, String restoreCommand, Instant now)
             throws IOException {
         var external = cluster.spec().external().orElse(null);
-        if (external == null
-                || external.statefulSet().isPresent()
-                || (external.installation() == Installation.KUBEADM
-                        && !external.hosts().isEmpty())) {
+        if (external == null || external.statefulSet().isPresent() || external.restoresOnHosts()) {
             return Optional.empty();
         }
         var name = cluster.name();
-        var members = cluster.knownMembers().members();
-        if (external.installation() == Installation.KUBEADM) {
-            var nodes =
-                    members.stream()
-                            .flatMap(member -> member.peerUrls().stream().limit(1))
-                            .map(url -> URI.create(url).getHost())
-                            .collect(Collectors.joining(","));
-            return Optional.of(
-                    new ManualRestore(
-                            List.of(),
-                            refusal(
-                                    "cannot restore cluster \"%s\" in place: it is external, and its spec lists no hosts"
-                                            .formatted(name),
-                                    """
-                                    quorate cluster adopt %1$s --ssh %2$s  # adds the hosts while etcd responds; USER@HOST selects another login
-                                    quorate cluster apply -c %1$s -f FILE  # if etcd is down: FILE is a copy of %3$s with spec.hosts
-                                    quorate dr runbook -c %1$s  # how to restore it by hand\
-                                    """
-                                            .formatted(
-                                                    name,
-                                                    nodes.isEmpty()
-                                                            ? external.endpoints()
-                                                                    .getFirst()
-                                                                    .getHost()
-                                                            : nodes,
-                                                    cluster.state().specFile()))));
+        if (!external.restorableOnHosts()) {
+            var problem =
+                    "cannot restore cluster \"%s\" in place: it is external (%s), and Quorate automates this only for kubeadm, systemd units and StatefulSets"
+                            .formatted(name, external.installation().label());
+            return Optional.of(after(refusal(problem, ""), cluster, restoreCommand, now));
         }
-        var file = name + "-restored.db";
-        var toFile = "%s --to-file %s".formatted(restoreCommand, file);
+        var nodes =
+                cluster.knownMembers().members().stream()
+                        .flatMap(member -> member.peerUrls().stream().limit(1))
+                        .map(url -> URI.create(url).getHost())
+                        .collect(Collectors.joining(","));
+        var refusal =
+                refusal(
+                        "cannot restore cluster \"%s\" in place: it is external, and its spec lists no hosts"
+                                .formatted(name),
+                        """
+                        quorate cluster adopt %1$s --ssh %2$s  # adds the hosts while etcd responds; USER@HOST selects another login
+                        quorate cluster apply -c %1$s -f FILE  # if etcd is down: FILE is a copy of %3$s with spec.hosts
+                        quorate dr runbook -c %1$s  # how to restore it by hand\
+                        """
+                                .formatted(
+                                        name,
+                                        nodes.isEmpty()
+                                                ? external.endpoints().getFirst().getHost()
+                                                : nodes,
+                                        cluster.state().specFile()));
+        return Optional.of(new ManualRestore(List.of(), refusal));
+    }
+
+    /// Adds the procedure to the refusal of an installation.
+    public static ManualRestore after(
+            OperatorException refusal, Cluster cluster, String restoreCommand, Instant now)
+            throws IOException {
+        var toFile = "%s --to-file %s-restored.db".formatted(restoreCommand, cluster.name());
         var lines =
-                new OwnerProcedure(external.installation(), members, now).numbered(name, toFile);
-        return Optional.of(
-                new ManualRestore(
-                        lines,
-                        refusal(
-                                        "cannot restore cluster \"%s\" in place: it is external (%s), and Quorate automates this only for kubeadm and StatefulSets"
-                                                .formatted(name, external.installation().label()),
-                                        toFile
-                                                + "  # step 1 of the procedure; run the other steps"
-                                                + " as root")
-                                .with("procedure", lines)));
+                OwnerProcedure.of(
+                                cluster.spec().external().orElseThrow(),
+                                cluster.knownMembers(),
+                                now)
+                        .numbered(cluster.name(), toFile);
+        return new ManualRestore(
+                lines,
+                refusal.withRemedy(
+                                toFile + "  # step 1 of the procedure; run the other steps as root")
+                        .with("procedure", lines));
     }
 
     private static OperatorException refusal(String problem, String remedy) {

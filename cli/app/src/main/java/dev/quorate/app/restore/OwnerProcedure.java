@@ -1,6 +1,7 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 
 import java.time.Instant;
@@ -14,9 +15,19 @@ import java.util.stream.Collectors;
 ///
 /// @param members the members as last observed
 /// @param at part of the cluster token, which must be the same on all nodes
-record OwnerProcedure(Installation installation, List<KnownMembers.Member> members, Instant at) {
+record OwnerProcedure(
+        Installation installation, String unit, List<KnownMembers.Member> members, Instant at) {
     /// The location of the snapshot file on the manager and on each node.
     static final String SNAPSHOT = "/root/etcd-restore.db";
+
+    static OwnerProcedure of(ExternalSpec spec, KnownMembers known, Instant at) {
+        var usual =
+                spec.installation() == Installation.RKE2
+                        ? "rke2-server"
+                        : spec.installation() == Installation.K3S ? "k3s" : "etcd";
+        var unit = spec.unit().map(name -> name.replaceFirst("\\.service$", "")).orElse(usual);
+        return new OwnerProcedure(spec.installation(), unit, known.members(), at);
+    }
 
     /// Returns the steps of a restore as a numbered list with indented commands.
     ///
@@ -47,17 +58,13 @@ record OwnerProcedure(Installation installation, List<KnownMembers.Member> membe
                             + " `/etc/kubernetes/ssl`";
             case K3S, RKE2 -> "`/var/lib/rancher/%s/server/token`".formatted(installation.label());
             case STATEFULSET -> "the manifests or Helm values of the StatefulSet, and its Secrets";
-            case DEBIAN, OTHER -> "etcd's configuration and certificates";
+            case DEBIAN, SYSTEMD, OTHER -> "etcd's configuration and certificates";
         };
     }
 
     /// Returns whether etcd is embedded in k3s or RKE2.
     boolean rancher() {
         return installation == Installation.K3S || installation == Installation.RKE2;
-    }
-
-    String unit() {
-        return installation == Installation.RKE2 ? "rke2-server" : rancher() ? "k3s" : "etcd";
     }
 
     String dataDir() {

@@ -58,10 +58,7 @@ record Runbook(RunbookFacts facts) {
     }
 
     OwnerProcedure owner() {
-        return new OwnerProcedure(
-                facts.spec().external().orElseThrow().installation(),
-                facts.known().members(),
-                facts.at());
+        return OwnerProcedure.of(facts.spec().external().orElseThrow(), facts.known(), facts.at());
     }
 
     String store() {

@@ -9,6 +9,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult;
+import dev.quorate.manager.plan.RestoreSuggestion;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -34,7 +35,18 @@ final class Availability {
                                 member.late() || member.state() == MemberStatus.State.HEALTHY);
         var repair =
                 external
-                        ? "quorate dr runbook -c " + spec.name()
+                        ? (spec.external().orElseThrow().restoresOnHosts()
+                                                && view.answers().stream()
+                                                        .noneMatch(
+                                                                ProbeResult.Answered::linearizable)
+                                        ? RestoreSuggestion.withIdentity(
+                                                        "quorate dr recover-quorum -c "
+                                                                + spec.name(),
+                                                        spec)
+                                                + "\n"
+                                        : "")
+                                + "quorate dr runbook -c "
+                                + spec.name()
                         : diagnosis
                                 .remedy()
                                 .orElseGet(() -> repairCommand(spec.name(), view, members));

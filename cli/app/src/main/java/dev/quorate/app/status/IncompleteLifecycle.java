@@ -9,7 +9,7 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.restore.kubeadm.ControlPlaneReport;
+import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.statefulset.RestoreAnnotation;
 
 import java.io.IOException;
@@ -32,7 +32,7 @@ public final class IncompleteLifecycle {
     /// @param variables the environment, which may name a kubeconfig
     public static void catchUp(Cluster cluster, Path stateRoot, Map<String, String> variables)
             throws IOException, InterruptedException {
-        ControlPlaneReport.catchUp(cluster, stateRoot);
+        Nodes.catchUp(cluster, stateRoot);
         RestoreAnnotation.catchUp(cluster, variables);
     }
 

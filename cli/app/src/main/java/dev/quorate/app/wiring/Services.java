@@ -29,6 +29,7 @@ import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.maintenance.DefragService;
 import dev.quorate.app.maintenance.LoadTestService;
 import dev.quorate.app.notify.NotificationService;
+import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.recovery.ManagerRecovery;
 import dev.quorate.app.recovery.QuorumStarter;
@@ -167,8 +168,9 @@ public record Services(AppContext app) {
         return new QuarantineService(app.clock());
     }
 
-    public QuorumStarter quorumStarter(Cluster cluster, ProgressListener progress) {
-        return new QuorumStarter(changes(), members(), cluster, progress);
+    public QuorumStarter quorumStarter(
+            Cluster cluster, InPlacePlanner planner, ProgressListener progress) {
+        return new QuorumStarter(changes(), members(), cluster, planner.nodes(), progress);
     }
 
     public RestoreService restores(BackupScope scope) {

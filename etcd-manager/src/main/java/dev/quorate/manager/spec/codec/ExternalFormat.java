@@ -38,11 +38,15 @@ final class ExternalFormat {
             ValueType.plain(
                     ExternalFormat::installation,
                     Installation::label,
-                    "use kubeadm, kubespray, k3s, rke2, debian, statefulset or other",
+                    "use kubeadm, kubespray, k3s, rke2, debian, systemd, statefulset or other",
                     "enum: " + Stream.of(Installation.values()).map(Installation::label).toList());
 
     private static final ValueType<String> OBJECT_NAME =
             matching("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?", "a name as kubectl prints it");
+    private static final ValueType<String> UNIT =
+            matching(
+                    "[A-Za-z0-9][-A-Za-z0-9_@:.]*[.]service",
+                    "the full name of a service, such as etcd.service");
     private static final ValueType<String> WORD = matching("[!-~]+", "text without spaces");
 
     private ExternalFormat() {}
@@ -59,9 +63,16 @@ final class ExternalFormat {
         var login = login(keys.mapping("auth", "The etcd user.").ifPresent(ExternalSpec::login));
         var installation =
                 keys.key("installation", INSTALLATION, ExternalSpec::installation)
-                        .byDefault("other", "Selects the restore procedure in the runbook.");
+                        .byDefault("other", "Selects how the cluster is restored.");
         var section = keys.mapping("statefulSet", "The StatefulSet that runs etcd.");
         var statefulSet = statefulSet(section.ifPresent(ExternalSpec::statefulSet));
+        var systemd =
+                keys.mapping(
+                        "systemd",
+                        "The service that runs etcd: for debian, kubespray and systemd.");
+        var unit =
+                systemd.keyIf("unit", UNIT, ExternalSpec::unit)
+                        .optional("The unit on every host. Default: etcd.service.");
         return in -> {
             var urls = endpoints.read(in).orElse(List.of());
             var schemes = urls.stream().map(URI::getScheme).distinct().toList();
@@ -75,7 +86,15 @@ final class ExternalFormat {
             var kind =
                     named && !installation.has(in)
                             ? Installation.STATEFULSET
-                            : installation.get(in);
+                            : unit.has(in) && !installation.has(in)
+                                    ? Installation.SYSTEMD
+                                    : installation.get(in);
+            if (unit.has(in) && !kind.usesSystemd()) {
+                installation.refuse(
+                        in,
+                        "contradicts systemd.unit",
+                        "use systemd, debian or kubespray, or remove systemd");
+            }
             if (named != (kind == Installation.STATEFULSET)) {
                 installation.refuse(
                         in,
@@ -90,7 +109,8 @@ final class ExternalFormat {
                     login.get(in),
                     kind,
                     List.of(),
-                    statefulSet.get(in));
+                    statefulSet.get(in),
+                    unit.read(in));
         };
     }
 

@@ -1,5 +1,10 @@
 package dev.quorate.manager.spec.value;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+
 /// An etcd member ID: 64 bits, shown in hexadecimal.
 ///
 /// etcd derives the ID from the peer URLs, cluster token and time
@@ -16,6 +21,20 @@ public record MemberId(long value) implements Comparable<MemberId> {
                     "'" + text + "' is not a member ID: expected 1 to 16 hexadecimal digits");
         }
         return new MemberId(Long.parseUnsignedLong(text, 16));
+    }
+
+    /// Returns the ID of a member that is bootstrapped or restored with one peer URL.
+    public static MemberId ofBootstrap(String peerUrl, String token) {
+        return new MemberId(hash((peerUrl + token).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /// Returns the hash from which etcd makes member and cluster IDs.
+    public static long hash(byte[] input) {
+        try {
+            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(input)).getLong();
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException(impossible);
+        }
     }
 
     @Override

@@ -16,45 +16,49 @@ import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
-/// Reads and changes the static pods and etcd's data on a kubeadm control plane node, by running
-/// the functions of `kubeadm.sh`. Every call can be repeated.
+/// Reads and changes etcd's data on a node of an external cluster, by running the functions of
+/// `node.sh` and of the installation's script. Every call can be repeated.
 ///
-/// `data` is etcd's data directory on the node.
-public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
-    /// The directory from which the kubelet runs static pods.
-    public static final String MANIFESTS = "/etc/kubernetes/manifests";
-
-    /// The directory that has the manifests while their pods are stopped.
-    public static final String STOPPED = MANIFESTS + "/.quorate-stopped";
-
-    private static final String SCRIPT = GuardScript.resource("ssh/kubeadm.sh");
+/// @param script the name of the installation's script, such as `kubeadm.sh`
+public record ExternalNode(
+        HostSpec host, Path stateRoot, String cluster, String script, Layout layout) {
     private static final Duration CALL_MAX = Duration.ofMinutes(5);
     private static final Duration COPY_MAX = Duration.ofHours(2);
 
-    /// Returns the content of each file in [#MANIFESTS] and [#STOPPED], by path.
-    public SortedMap<String, String> manifests() throws IOException, InterruptedException {
-        var files = new TreeMap<String, String>();
-        for (var line : call("inspect the control plane", "list_manifests").lines().toList()) {
-            var fields = line.split(" ", -1);
-            files.put(decoded(fields[0]), fields.length > 1 ? decoded(fields[1]) : "");
-        }
-        return files;
+    /// Where etcd's files are on the node.
+    ///
+    /// @param wal the log directory; empty if it is in its usual place
+    /// @param owner `USER:GROUP`; empty for the owner of the data directory
+    public record Layout(String data, String wal, String owner) {}
+
+    /// Opens a node whose layout is not known yet.
+    public ExternalNode(HostSpec host, Path stateRoot, String cluster, String script) {
+        this(host, stateRoot, cluster, script, new Layout("", "", ""));
     }
 
-    private static String decoded(String base64) {
+    public ExternalNode with(Layout found) {
+        return new ExternalNode(host, stateRoot, cluster, script, found);
+    }
+
+    /// Returns a command for the operator to run as root on a node.
+    public static String on(HostSpec host, String command) {
+        return "sudo %s  # on node %s".formatted(command, host.name());
+    }
+
+    /// Decodes text that a script has printed in Base64.
+    public static String decoded(String base64) {
         return new String(Base64.getDecoder().decode(base64), UTF_8);
     }
 
     /// What runs on the node, and the copies of etcd's data.
     ///
-    /// @param etcdEnabled whether the kubelet has etcd's manifest
-    /// @param running whether any component runs or has its manifest
+    /// @param etcdEnabled whether the kubelet or systemd is meant to run etcd
+    /// @param running whether anything runs or could start that must be stopped for a swap
     public record Facts(boolean etcdEnabled, boolean running, List<Directory> directories) {}
 
     /// A directory that contains `member`.
@@ -64,8 +68,9 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     /// @param progress `started`, `finished` or `-`
     public record Directory(String name, String mark, String progress) {}
 
-    public Facts facts(String data, String peerUrls) throws IOException, InterruptedException {
-        var lines = call("inspect " + data, "facts", data, peerUrls).lines().toList();
+    /// @param etcd identifies etcd to the installation's script
+    public Facts facts(String etcd) throws IOException, InterruptedException {
+        var lines = inspect("facts", etcd).lines().toList();
         return new Facts(
                 lines.contains("enabled"),
                 lines.contains("running"),
@@ -81,75 +86,58 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
     }
 
     /// Returns the ID of the member that wrote the data, unless its WAL is missing or damaged.
-    public Optional<MemberId> memberId(String data) throws IOException, InterruptedException {
-        return WalReader.writer(
-                        Base64.getDecoder().decode(call("inspect " + data, "wal_head", data)))
+    public Optional<MemberId> memberId() throws IOException, InterruptedException {
+        return WalReader.writer(Base64.getDecoder().decode(inspect("wal_head")))
                 .map(HostFacts.Writer::member);
     }
 
-    public long freeBytes(String data) throws IOException, InterruptedException {
-        return Long.parseLong(call("inspect " + data, "free_bytes", data));
+    /// Returns whether the database has Kubernetes objects, or empty if there is no database.
+    public Optional<Boolean> hasKubernetesData() throws IOException, InterruptedException {
+        return Optional.of(inspect("contents"))
+                .filter(word -> !word.isEmpty())
+                .map("kubernetes"::equals);
+    }
+
+    public long freeBytes() throws IOException, InterruptedException {
+        return Long.parseLong(inspect("free_bytes"));
     }
 
     /// Uploads and verifies a `member` directory, in place of any that was staged before.
-    public void stage(String data, String incarnation, Path member)
-            throws IOException, InterruptedException {
+    public void stage(String incarnation, Path member) throws IOException, InterruptedException {
         var files = Upload.of(member, "member");
         run(
                 "upload the restored data",
-                List.of("stage", data, incarnation, files.checksums()),
+                List.of("stage", incarnation, files.checksums()),
                 files,
                 CALL_MAX.plus(files.transferTime()),
                 Optional.empty());
     }
 
-    public void discardStaged(String data) throws IOException, InterruptedException {
-        call("delete unused restored data", "discard", data);
-    }
-
-    /// Stops the API server, the controller manager and the scheduler, also across reboots.
-    public void stopApi() throws IOException, InterruptedException {
-        call("stop the API server", "stop_api");
-    }
-
-    /// Stops etcd, also across reboots.
-    public void stopEtcd(String peerUrls) throws IOException, InterruptedException {
-        call("stop etcd", "stop_etcd", peerUrls);
+    public void discardStaged() throws IOException, InterruptedException {
+        call("delete unused restored data", "discard");
     }
 
     /// Quarantines the member's data and puts the staged data in its place.
     ///
     /// @param old the incarnation of the member's data, which names the quarantine directory
-    public void swap(String data, String incarnation, String old)
+    public void swap(String etcd, String incarnation, String old)
             throws IOException, InterruptedException {
-        call("install the restored data", "swap", data, incarnation, old);
-    }
-
-    /// Gives the kubelet this manifest for etcd, and does not wait.
-    public void startEtcd(String data, String manifest) throws IOException, InterruptedException {
-        call("start etcd", "start_etcd", data, manifest);
-    }
-
-    /// Gives the kubelet the other manifests, and does not wait.
-    public void startApi() throws IOException, InterruptedException {
-        call("start the API server", "start_api");
+        call("install the restored data", "swap", etcd, incarnation, old);
     }
 
     /// Marks the member's data as that of a finished restore.
-    public void finish(String data) throws IOException, InterruptedException {
-        call("finish the restore", "progress", data, "finished");
+    public void finish() throws IOException, InterruptedException {
+        call("finish the restore", "progress", "finished");
     }
 
-    /// Returns why the API server's `/readyz` fails, or an empty string.
-    public String readiness() throws IOException, InterruptedException {
-        return call("probe the API server", "readiness");
-    }
-
-    /// Downloads the `member` directory in a data or quarantine directory.
-    public void copyData(String data, Path target) throws IOException, InterruptedException {
+    /// Downloads a `member` directory with its log.
+    ///
+    /// @param quarantine empty for the data that is in place
+    public void copyData(Optional<String> quarantine, Path target)
+            throws IOException, InterruptedException {
         var archive = target.resolveSibling(target.getFileName() + ".tar.gz");
         try {
-            var call = List.of("copy_data", data);
+            var call = List.of("copy_data", quarantine.orElse("."));
             run("copy the data", call, _ -> {}, COPY_MAX, Optional.of(archive));
             Download.unpack(archive, target);
         } finally {
@@ -157,7 +145,15 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
         }
     }
 
-    private String call(String action, String... call) throws IOException, InterruptedException {
+    private String inspect(String... call) throws IOException, InterruptedException {
+        return call("inspect " + layout.data(), call);
+    }
+
+    /// Runs a function, and returns its output.
+    ///
+    /// @param action completes "cannot" in an error
+    /// @throws OperatorException with `HOST_UNREACHABLE` if the node is silent
+    public String call(String action, String... call) throws IOException, InterruptedException {
         return run(action, List.of(call), _ -> {}, CALL_MAX, Optional.empty());
     }
 
@@ -168,10 +164,16 @@ public record KubeadmNode(HostSpec host, Path stateRoot, String cluster) {
             Duration deadline,
             Optional<Path> output)
             throws IOException, InterruptedException {
+        var text =
+                GuardScript.resource("ssh/node.sh")
+                        + GuardScript.resource("ssh/" + script)
+                        + "\"$@\"\n";
+        var arguments = new ArrayList<>(List.of(layout.data(), layout.wal(), layout.owner()));
+        arguments.addAll(call);
         try {
             var result =
                     new SshConnection(host, stateRoot, "-c " + cluster)
-                            .run(SCRIPT, call, payload, deadline, output);
+                            .run(text, arguments, payload, deadline, output);
             if (result.exitCode() != 0) {
                 var reason = result.err().strip().lines().reduce((_, last) -> last);
                 throw failed(

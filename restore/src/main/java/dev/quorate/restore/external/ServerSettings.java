@@ -1,15 +1,11 @@
-package dev.quorate.app.adoption;
-
-import dev.quorate.ErrorCode;
+package dev.quorate.restore.external;
 
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
-import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -19,13 +15,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// The configuration of an etcd server, by flag name without dashes.
-record EtcdSettings(Map<String, String> values) {
+public record ServerSettings(Map<String, String> values) {
     private static final Pattern VARIABLE =
             Pattern.compile("\\s*(?:export )?ETCD_(\\w+)=([\"']?)(.*?)\\2\\s*");
     private static final Pattern FLAG = Pattern.compile("--?([\\w-]+)(?:=(.*))?");
 
     /// Reads `ETCD_*` variables and arguments. Arguments take precedence.
-    static EtcdSettings of(List<String> variables, List<String> arguments) {
+    public static ServerSettings of(List<String> variables, List<String> arguments) {
         var values = new HashMap<String, String>();
         for (var line : variables) {
             var variable = VARIABLE.matcher(line);
@@ -45,11 +41,11 @@ record EtcdSettings(Map<String, String> values) {
                                 .orElse(hasNext ? arguments.get(i + 1) : "true"));
             }
         }
-        return new EtcdSettings(values);
+        return new ServerSettings(values);
     }
 
     /// Reads a file of variables, or a static pod manifest with one argument per line.
-    static EtcdSettings ofLines(String text) {
+    public static ServerSettings ofLines(String text) {
         var lines = text.lines().toList();
         return of(
                 lines,
@@ -60,9 +56,10 @@ record EtcdSettings(Map<String, String> values) {
     }
 
     /// Reads the YAML file of `--config-file`.
-    static EtcdSettings ofConfigFile(NodeFiles files, Path file) throws IOException {
+    ///
+    /// @return empty if the text is not valid YAML
+    public static Optional<ServerSettings> ofYaml(String text) {
         var values = new HashMap<String, String>();
-        var text = files.read(file);
         try {
             var load = new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build());
             if (load.loadFromString(text) instanceof Map<?, ?> top) {
@@ -76,20 +73,17 @@ record EtcdSettings(Map<String, String> values) {
                 }
             }
         } catch (YamlEngineException e) {
-            throw AdoptionErrors.badInput(
-                    ErrorCode.DISCOVERY_FAILED,
-                    "etcd's configuration file %s is not valid YAML".formatted(file),
-                    EtcdDiscovery.USE_FLAGS);
+            return Optional.empty();
         }
-        return new EtcdSettings(values);
+        return Optional.of(new ServerSettings(values));
     }
 
-    Optional<String> get(String name) {
+    public Optional<String> get(String name) {
         return Optional.ofNullable(values.get(name)).filter(value -> !value.isEmpty());
     }
 
     /// Returns the HTTP and HTTPS URLs of a setting, without Unix sockets.
-    List<URI> urls(String name) {
+    public List<URI> urls(String name) {
         return Arrays.stream(get(name).orElse("http://localhost:2379").split(",", -1))
                 .flatMap(text -> url(text.strip()).stream())
                 .toList();
@@ -108,10 +102,11 @@ record EtcdSettings(Map<String, String> values) {
 
     /// A trusted CA also makes etcd require client certificates
     /// (`client/pkg/transport/listener.go`).
-    boolean requiresClientCertificate() {
-        return get("trusted-ca-file").isPresent()
-                || get("client-cert-auth")
-                        .filter(value -> value.matches("(?i)true|t|1"))
-                        .isPresent();
+    public boolean requiresClientCertificate() {
+        return get("trusted-ca-file").isPresent() || enabled("client-cert-auth");
+    }
+
+    public boolean enabled(String flag) {
+        return get(flag).filter(value -> value.matches("(?i)true|t|1")).isPresent();
     }
 }

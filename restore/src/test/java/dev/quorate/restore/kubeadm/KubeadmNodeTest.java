@@ -7,6 +7,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.external.EtcdNode;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /// Tests the checks and edits of a node's manifests.
-class ControlPlaneTest {
+class KubeadmNodeTest {
     private static final String DIRECTORY = "/etc/kubernetes/manifests/";
     private static final String ALL = "cp1=https://192.0.2.11:2380,cp2=https://[2001:db8::2]:2380";
     private static final String OWN = "    - --initial-cluster=cp1=https://192.0.2.11:2380\n";
@@ -53,7 +54,7 @@ class ControlPlaneTest {
 
     private final Map<String, String> files = new TreeMap<>(Map.of(DIRECTORY + "etcd.yaml", ETCD));
 
-    ControlPlaneTest() {
+    KubeadmNodeTest() {
         for (var name : List.of("kube-apiserver", "kube-controller-manager", "kube-scheduler")) {
             files.put(DIRECTORY + name + ".yaml", pod(name));
         }
@@ -65,7 +66,7 @@ class ControlPlaneTest {
     }
 
     private EtcdManifest check() {
-        return ControlPlane.check(ExternalSpec.host("cp1", "192.0.2.11", Optional.empty()), files);
+        return KubeadmNode.check(ExternalSpec.host("cp1", "192.0.2.11", Optional.empty()), files);
     }
 
     private void assertRefused(ErrorCode code, String problem) {
@@ -83,12 +84,14 @@ class ControlPlaneTest {
                 .isEqualTo(
                         new EtcdManifest(
                                 ETCD,
-                                "cp1",
-                                "https://192.0.2.11:2380",
+                                new EtcdNode.Member(
+                                        "cp1",
+                                        "https://192.0.2.11:2380",
+                                        List.of("cp1=https://192.0.2.11:2380"),
+                                        Optional.empty(),
+                                        new EtcdVersion(3, 5, 21)),
                                 "/mnt/etcd",
-                                "/pki/ca.crt",
-                                List.of("cp1=https://192.0.2.11:2380"),
-                                new EtcdVersion(3, 5, 21)));
+                                "/pki/ca.crt"));
     }
 
     @Test
@@ -123,6 +126,13 @@ class ControlPlaneTest {
         files.put(DIRECTORY + "etcd.yaml", ETCD.replace(from, to));
 
         assertRefused(ErrorCode.CONTROL_PLANE_INVALID, "etcd.yaml on node cp1 " + problem);
+    }
+
+    @Test
+    void acceptsEtcdWithoutAControlPlane() {
+        files.keySet().removeIf(path -> !path.endsWith("/etcd.yaml"));
+
+        assertThat(check().member().name()).isEqualTo("cp1");
     }
 
     @Test

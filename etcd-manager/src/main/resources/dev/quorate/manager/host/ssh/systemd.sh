@@ -1,0 +1,91 @@
+# The functions for a node on which a systemd unit runs etcd. They follow node.sh, whose ETCD is the unit's name.
+
+# block UNIT. Prints the drop-in that keeps the unit from starting. It is in /etc, so that it outlasts a reboot.
+block() {
+    echo "/etc/systemd/system/$1.d/zz-quorate-restore.conf"
+}
+
+property() {
+    systemctl show -p "$2" --value "$1"
+}
+
+# describe UNIT. Prints the unit's properties, followed by the environment files and the running process in Base64.
+describe() {
+    systemctl show "$1" -p Id,LoadState,ExecStart,Environment,EnvironmentFiles,PassEnvironment,UnsetEnvironment \
+        -p User,Group,DynamicUser,WorkingDirectory,RootDirectory,RootImage,BindPaths,BoundBy,TriggeredBy
+    [ -e "$(block "$1")" ] || systemctl show "$1" -p NeedDaemonReload
+    property "$1" EnvironmentFiles | while read -r line; do
+        pattern=${line% (ignore_errors=*}
+        (
+            IFS=
+            for file in $pattern; do
+                if [ -e "$file" ]; then
+                    echo "Variables=$(read_file "$file" | base64 -w 0)"
+                elif [ "${line##*=}" = 'no)' ]; then
+                    echo "MissingFile=$file"
+                fi
+            done
+        )
+    done
+    # A process that systemd is still starting has neither etcd's arguments nor its variables.
+    proc=/proc/$(property "$1" MainPID)
+    if [ "$(property "$1" SubState)" = running ] && [ "$(cut -c 1 "$proc/comm" 2>/dev/null)" != '(' ] &&
+        arguments=$(base64 -w 0 "$proc/cmdline" 2>/dev/null) && [ -n "$arguments" ]; then
+        printf 'Arguments=%s\nEnviron=%s\n' "$arguments" "$(grep -z ^ETCD_ "$proc/environ" | base64 -w 0)"
+    fi
+}
+
+# version PROGRAM USER. Prints nothing for a script, which could start anything.
+version() {
+    [ -x "$1" ] || fail "$1 is not an executable file"
+    [ "$(head -c 4 "$1" | tail -c 3)" != ELF ] || setpriv --reuid "$(id -u "$2")" "$1" --version
+}
+
+active() {
+    case $(property "$1" ActiveState) in inactive | failed) return 1 ;; esac
+}
+
+enabled() {
+    [ ! -e "$(block "$1")" ] && active "$1"
+}
+
+running() {
+    [ ! -e "$(block "$1")" ] || active "$1"
+}
+
+# stop_etcd UNIT. Units that require etcd, such as Patroni's, keep running.
+stop_etcd() {
+    lock
+    file=$(block "$1")
+    install -d "${file%/*}"
+    cat >"$file.partial" <<EOF
+# Quorate is replacing the data of this member, and removes this file afterward. To see how to resume the restore, run
+# "quorate cluster status". Starting etcd now could mix old and restored members.
+[Unit]
+AssertPathExists=!$file
+EOF
+    chmod 644 "$file.partial"
+    sync "$file.partial"
+    mv -T "$file.partial" "$file"
+    sync "${file%/*}" /etc/systemd/system
+    systemctl daemon-reload
+    systemctl stop --job-mode=ignore-dependencies "$1" 8>&-
+}
+
+# start_etcd UNIT
+start_etcd() {
+    lock
+    progress started
+    file=$(block "$1")
+    rm -f "$file"
+    [ ! -d "${file%/*}" ] || rmdir --ignore-fail-on-non-empty "${file%/*}"
+    systemctl daemon-reload
+    restart "$1"
+}
+
+# restart UNIT. Starts a stopped member that has its data; without it, etcd could bootstrap an empty cluster. etcd
+# reports that it is ready only once there is a quorum, so this does not wait.
+restart() {
+    systemctl reset-failed "$1" 2>/dev/null || true
+    systemctl start --no-block "$1" 8>&-
+}

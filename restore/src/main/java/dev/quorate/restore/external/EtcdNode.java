@@ -1,0 +1,73 @@
+package dev.quorate.restore.external;
+
+import dev.quorate.Deadline;
+import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// A node of an external cluster, and the way in which its owner runs etcd. Its settings come from
+/// files, so they are known while etcd is down.
+public interface EtcdNode {
+    /// The settings of a member.
+    ///
+    /// @param initialCluster the members when this one was added, as `name=url`
+    /// @param token the token with which the node would bootstrap a cluster after losing its data;
+    ///   empty if a restore prevents that
+    record Member(
+            String name,
+            String peerUrl,
+            List<String> initialCluster,
+            Optional<String> token,
+            EtcdVersion version) {
+        /// @throws IllegalArgumentException if a restore cannot use the settings
+        public Member {
+            // The name becomes part of file names on this machine.
+            if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
+                throw new IllegalArgumentException("has an unusable --name");
+            }
+            if (peerUrl.contains(",")) {
+                throw new IllegalArgumentException("has more than one peer URL");
+            }
+        }
+    }
+
+    ExternalNode shell();
+
+    Member member();
+
+    /// Returns the argument that identifies etcd to the installation's script.
+    String etcd();
+
+    default String name() {
+        return shell().host().name();
+    }
+
+    /// Returns whether Quorate stops and starts a Kubernetes API server on this node.
+    default boolean runsApi() {
+        return false;
+    }
+
+    /// Stops any Kubernetes components, also across reboots.
+    default void stopApi() throws IOException, InterruptedException {}
+
+    /// Stops etcd, also across reboots.
+    default void stopEtcd() throws IOException, InterruptedException {
+        shell().call("stop etcd", "stop_etcd", etcd());
+    }
+
+    /// Starts etcd on the restored data, and does not wait.
+    ///
+    /// @param initialCluster every restored member, as `name=url,...`
+    void startEtcd(String initialCluster) throws IOException, InterruptedException;
+
+    /// Starts any Kubernetes components, and returns why they are not ready by the deadline.
+    default Optional<String> startApi(Deadline deadline) throws IOException, InterruptedException {
+        return Optional.empty();
+    }
+
+    /// Returns the command that shows the log of `etcd` or `kube-apiserver` on this node.
+    String logCommand(String component);
+}

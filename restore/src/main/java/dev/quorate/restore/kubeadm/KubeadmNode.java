@@ -1,0 +1,177 @@
+package dev.quorate.restore.kubeadm;
+
+import dev.quorate.Deadline;
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.certs.Tls;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.ExternalSteps;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// A node on which the kubelet runs etcd as a static pod, with or without a control plane.
+public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean runsApi)
+        implements EtcdNode {
+    /// The directory from which the kubelet runs static pods.
+    public static final String MANIFESTS = "/etc/kubernetes/manifests";
+
+    /// The directory that has the manifests while their pods are stopped.
+    public static final String STOPPED = MANIFESTS + "/.quorate-stopped";
+
+    private static final List<String> COMPONENTS =
+            List.of("kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd");
+
+    /// Reads the manifests of a node.
+    ///
+    /// @throws OperatorException if the node is unreachable or belongs to another cluster, or a
+    ///   manifest is missing, unusable or duplicated
+    public static KubeadmNode read(Cluster cluster, Path stateRoot, HostSpec host)
+            throws IOException, InterruptedException {
+        var shell = new ExternalNode(host, stateRoot, cluster.name(), "kubeadm.sh");
+        var files = new TreeMap<String, String>();
+        for (var line :
+                shell.call("inspect the control plane", "list_manifests").lines().toList()) {
+            var fields = line.split(" ", -1);
+            files.put(
+                    ExternalNode.decoded(fields[0]),
+                    fields.length > 1 ? ExternalNode.decoded(fields[1]) : "");
+        }
+        var etcd = check(host, files);
+        if (!hasAny(shell.read(etcd.caFile()), cluster.spec().external().orElseThrow().caFile())) {
+            throw ExternalSteps.wrongHosts(
+                    cluster,
+                    "node %s belongs to another cluster: its etcd CA %s is not the CA in the spec"
+                            .formatted(host.name(), etcd.caFile()));
+        }
+        return new KubeadmNode(
+                shell.with(new ExternalNode.Layout(etcd.dataDir(), "", "")), etcd, hasApi(files));
+    }
+
+    /// The nodes of kubeadm's external etcd have none of the other components.
+    private static boolean hasApi(Map<String, String> files) {
+        return COMPONENTS.stream()
+                .filter(component -> !component.equals("etcd"))
+                .anyMatch(component ->
+                        files.values().stream().anyMatch(text -> declares(text, component)));
+    }
+
+    /// The CA identifies a cluster. Its addresses, member names and etcd IDs do not, because two
+    /// clusters in separate networks can have the same ones.
+    private static boolean hasAny(String pem, Optional<Path> caFile) throws IOException {
+        var theirs = pem.replaceAll("\\s", "");
+        try {
+            for (var ca :
+                    caFile.isEmpty()
+                            ? List.<X509Certificate>of()
+                            : Tls.certificates(caFile.get())) {
+                if (theirs.contains(Base64.getEncoder().encodeToString(ca.getEncoded()))) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (CertificateEncodingException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    /// Requires exactly one manifest for each component, and returns etcd's.
+    ///
+    /// @param files the content of each file, by path
+    static EtcdManifest check(HostSpec host, Map<String, String> files) {
+        var path = "";
+        for (var component : hasApi(files) ? COMPONENTS : List.of("etcd")) {
+            var running = "%s/%s.yaml".formatted(MANIFESTS, component);
+            var stopped = "%s/%s.yaml".formatted(STOPPED, component);
+            path = files.containsKey(stopped) ? stopped : running;
+            if (!declares(files.getOrDefault(path, ""), component)) {
+                throw unusable(
+                        host,
+                        path,
+                        files.containsKey(path)
+                                ? "does not declare the pod kube-system/" + component
+                                : "is missing");
+            }
+            for (var file : files.entrySet()) {
+                if (!file.getKey().equals(path) && declares(file.getValue(), component)) {
+                    throw ErrorCode.CONTROL_PLANE_INVALID.error(
+                            "%s on node %s is a second manifest for %s, so the kubelet would keep that pod running"
+                                    .formatted(
+                                            Text.printable(file.getKey()), host.name(), component),
+                            ExternalNode.on(
+                                    host,
+                                    "mv --backup=numbered %s /etc/kubernetes/"
+                                            .formatted(ShellText.quoted(file.getKey()))));
+                }
+            }
+        }
+        try {
+            return EtcdManifest.parse(files.getOrDefault(path, ""));
+        } catch (IllegalArgumentException invalid) {
+            throw unusable(host, path, String.valueOf(invalid.getMessage()));
+        }
+    }
+
+    private static boolean declares(String text, String component) {
+        return StaticPod.parse(text).filter(pod -> pod.declares(component)).isPresent();
+    }
+
+    private static OperatorException unusable(HostSpec host, String path, String reason) {
+        return ErrorCode.CONTROL_PLANE_INVALID.error(
+                "cannot restore in place: %s on node %s %s".formatted(path, host.name(), reason),
+                ExternalNode.on(host, "ls -lA " + MANIFESTS));
+    }
+
+    @Override
+    public Member member() {
+        return manifest.member();
+    }
+
+    @Override
+    public String etcd() {
+        return member().peerUrl();
+    }
+
+    @Override
+    public void stopApi() throws IOException, InterruptedException {
+        shell.call("stop the API server", "stop_api");
+    }
+
+    @Override
+    public void startEtcd(String initialCluster) throws IOException, InterruptedException {
+        shell.call("start etcd", "start_etcd", manifest.joining(initialCluster));
+    }
+
+    @Override
+    public Optional<String> startApi(Deadline deadline) throws IOException, InterruptedException {
+        shell.call("start the API server", "start_api");
+        while (runsApi) {
+            var why = shell.call("probe the API server", "readiness");
+            if (why.isEmpty() || deadline.expired()) {
+                return Optional.of(why).filter(text -> !text.isEmpty());
+            }
+            Deadline.pause(ExternalSteps.POLL_INTERVAL);
+        }
+        return Optional.empty();
+    }
+
+    @Override
+    public String logCommand(String component) {
+        return ExternalNode.on(
+                shell.host(),
+                "sh -c 'tail -n 50 /var/log/pods/kube-system_%1$s-*/%1$s/*.log'"
+                        .formatted(component));
+    }
+}

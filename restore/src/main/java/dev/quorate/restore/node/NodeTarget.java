@@ -1,0 +1,297 @@
+package dev.quorate.restore.node;
+
+import static dev.quorate.restore.external.ExternalSteps.PROBE_TIMEOUT;
+import static dev.quorate.restore.external.ExternalSteps.SWAP;
+import static dev.quorate.restore.external.ExternalSteps.onAll;
+
+import dev.quorate.Deadline;
+import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.observe.EndpointView;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.DataSource;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.TargetReport;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.external.ExternalSteps.Step;
+import dev.quorate.restore.systemd.SystemdNode;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// The static pods or systemd units of an external cluster, as the target of a replacement. Each
+/// step ends on all nodes before the next one begins.
+public final class NodeTarget implements DataTarget {
+    private static final Step STOP_API =
+            new Step(
+                    Phase.STOP,
+                    "stop the API servers, controller managers and schedulers",
+                    "Stopped the API servers, controller managers and schedulers");
+    private static final Step STOP_ETCD =
+            new Step(Phase.STOP, "stop etcd, and keep it from starting", "Stopped etcd");
+    private static final Step START_UNITS =
+            new Step(Phase.START, "allow etcd to start, and start it", "Started etcd");
+    private static final Step START_PODS =
+            new Step(
+                    Phase.START,
+                    "write --initial-cluster into the manifests and start etcd",
+                    "Started etcd with the new --initial-cluster");
+    private static final Step START_API =
+            new Step(
+                    Phase.PUBLISH,
+                    "start the other components and wait for /readyz",
+                    "Started the other components; every API server is ready");
+
+    private final Cluster cluster;
+    private final Nodes nodes;
+    private final ManagedTarget.Options options;
+    private final ExternalSteps steps;
+    private final Step start;
+    private final boolean api;
+
+    /// @param notes receives each finished step, and warnings
+    public NodeTarget(
+            Nodes nodes, ManagedTarget.Options options, InstantSource clock, NoticeListener notes) {
+        this.cluster = nodes.cluster();
+        this.nodes = nodes;
+        this.options = options;
+        this.steps = new ExternalSteps(cluster, options, clock, notes);
+        this.start = nodes.usable().getFirst() instanceof SystemdNode ? START_UNITS : START_PODS;
+        this.api = nodes.usable().stream().anyMatch(EtcdNode::runsApi);
+    }
+
+    public Nodes nodes() {
+        return nodes;
+    }
+
+    @Override
+    public TargetReport report() throws IOException, InterruptedException {
+        return nodes.report();
+    }
+
+    @Override
+    public EtcdVersion version() {
+        return nodes.version().runnable();
+    }
+
+    @Override
+    public Layout plan(String incarnation, EtcdVersion version)
+            throws IOException, InterruptedException {
+        if (!Nodes.read(cluster, nodes.stateRoot()).usable().equals(nodes.usable())) {
+            throw DataReplacement.changed(cluster.name());
+        }
+        var view = cluster.observe(PROBE_TIMEOUT);
+        var omitted = nodes.requireMembers(view, options);
+        steps.requireVersion(version, nodes.version());
+        var notes = new ArrayList<String>();
+        notes.add(
+                api
+                        ? "The Kubernetes API is unavailable for a minute or two. The kubelet on"
+                                + " each control plane node is restarted; workloads keep running."
+                        : "Quorate stops and starts only etcd. Its clients must reconnect, and"
+                                + " watchers must relist.");
+        new OwnerCommands(nodes).stopApi().ifPresent(notes::add);
+        if (view.membership().isEmpty()
+                && cluster.record().state() != ClusterRecord.State.RESTORING) {
+            notes.add(
+                    "etcd does not respond to this machine. If it is running, repair the connection"
+                            + " first: "
+                            + (api ? "the API servers start" : "the restore finishes")
+                            + " only after Quorate has verified the restored etcd.");
+        }
+        if (!omitted.isEmpty()) {
+            notes.add(
+                    "These are left out and removed from the spec: %s. If they return with their data, they can serve it until you stop them. The cluster has %s until you add nodes back; the result shows how."
+                            .formatted(
+                                    Text.printable(String.join(", ", omitted)),
+                                    Text.count(nodes.usable().size(), "member")));
+        }
+        var request =
+                new Intent.Restore(
+                        incarnation, nodes.usable().stream().map(Nodes::placement).toList());
+        return new Layout(request, omitted, remaining(request, Phase.STAGE), notes);
+    }
+
+    @Override
+    public List<String> remaining(Intent.Restore request, Phase next) {
+        return api
+                ? Step.from(next, STOP_API, STOP_ETCD, SWAP, start, START_API)
+                : Step.from(next, STOP_ETCD, SWAP, start);
+    }
+
+    @Override
+    public void apply(Phase phase, Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException {
+        var incarnation = request.incarnation();
+        var affected = phase == Phase.STOP ? nodes.usable() : placed(request);
+        var deadline = Deadline.after(options.timeout());
+        switch (phase) {
+            case STAGE -> {
+                for (var placement : report().unstaged(request)) {
+                    stage(nodes.node(placement.host()), request, source, lock);
+                }
+            }
+            case STOP -> {
+                if (api) {
+                    steps.run(STOP_API, lock, () -> onAll(affected, EtcdNode::stopApi));
+                }
+                steps.run(STOP_ETCD, lock, () -> onAll(affected, EtcdNode::stopEtcd));
+            }
+            case SWAP -> {
+                var report = report();
+                ExternalSteps.Each<EtcdNode> swap =
+                        node ->
+                                node.shell()
+                                        .swap(
+                                                node.etcd(),
+                                                incarnation,
+                                                report.on(node.name()).incarnation());
+                steps.run(SWAP, lock, () -> onAll(affected, swap));
+            }
+            case START -> steps.run(start, lock, () -> startEtcd(affected, deadline));
+            case PUBLISH -> {
+                ExternalSteps.Action finish = () -> onAll(affected, node -> finish(node, deadline));
+                if (api) {
+                    steps.run(START_API, lock, finish);
+                } else {
+                    lock.check();
+                    finish.run();
+                }
+                steps.close(
+                        lock,
+                        "%d/%d %s"
+                                .formatted(
+                                        affected.size(),
+                                        cluster.record().restore().placements().size(),
+                                        api ? "API servers ready" : "members started"));
+            }
+            case VERIFY, DONE, LOST -> throw new IllegalArgumentException(phase.name());
+        }
+    }
+
+    private List<EtcdNode> placed(Intent.Restore request) {
+        return request.placements().stream().map(at -> nodes.node(at.host())).toList();
+    }
+
+    @Override
+    public void requireSpace(String name, long bytes) throws IOException, InterruptedException {
+        var shell = nodes.node(name).shell();
+        var data = shell.layout().data();
+        DataTarget.requireSpace(
+                "%s on node %s".formatted(data, name),
+                shell.freeBytes(),
+                bytes,
+                ExternalNode.on(shell.host(), "du -h -d 1 " + ShellText.quoted(data)));
+    }
+
+    private void stage(EtcdNode node, Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException {
+        lock.check();
+        node.shell().discardStaged();
+        requireSpace(node.name(), source.memberBytes());
+        var all = placed(request);
+        steps.prepare(
+                source,
+                node.member().name(),
+                all.stream()
+                        .map(each -> new Peer(each.member().name(), each.member().peerUrl()))
+                        .toList(),
+                nodes.ownersToken(all).orElse(request.incarnation()),
+                member -> node.shell().stage(request.incarnation(), member));
+    }
+
+    @Override
+    public void discard(Intent.Restore request, DataSource source, HeldLock lock)
+            throws IOException, InterruptedException {
+        lock.check();
+        onAll(nodes.usable(), node -> node.shell().discardStaged());
+    }
+
+    @Override
+    public void fetch(TargetReport.Copy copy, Path target)
+            throws IOException, InterruptedException {
+        nodes.node(copy.host()).shell().copyData(copy.quarantine(), target);
+    }
+
+    private void startEtcd(List<EtcdNode> started, Deadline deadline)
+            throws IOException, InterruptedException {
+        var initialCluster =
+                started.stream()
+                        .map(node -> node.member().name() + "=" + node.member().peerUrl())
+                        .collect(Collectors.joining(","));
+        onAll(started, node -> node.startEtcd(initialCluster));
+        var problem = steps.awaitMembers(deadline);
+        for (var node : started) {
+            if (!node.shell().facts(node.etcd()).etcdEnabled()) {
+                throw notReady("etcd has exited on node " + node.name(), node, "etcd");
+            }
+        }
+        if (problem.isPresent()) {
+            throw notReady(problem.get(), started.getFirst(), "etcd");
+        }
+    }
+
+    private static void finish(EtcdNode node, Deadline deadline)
+            throws IOException, InterruptedException {
+        var why = node.startApi(deadline);
+        if (why.isPresent()) {
+            throw notReady(
+                    "the API server on node %s did not become ready in time: %s"
+                            .formatted(node.name(), Text.printable(why.get())),
+                    node,
+                    "kube-apiserver");
+        }
+        node.shell().finish();
+    }
+
+    private static OperatorException notReady(String problem, EtcdNode node, String component) {
+        return ErrorCode.TIMED_OUT.error(
+                problem,
+                "The restored data is installed on every node.",
+                node.logCommand(component));
+    }
+
+    /// Removes the hosts that were left out from the spec, with their endpoints. Together they
+    /// could return with a quorum, and be taken for the cluster.
+    @Override
+    public List<String> conclude(Intent.Restore request) throws IOException, InterruptedException {
+        var view = cluster.observe(PROBE_TIMEOUT);
+        var spec = cluster.spec();
+        var external = spec.external().orElseThrow();
+        var placed = request.placements().stream().map(Intent.Placement::host).toList();
+        var left = external.hosts().stream().filter(host -> !placed.contains(host.name())).toList();
+        var commands = new OwnerCommands(nodes).afterRestore(left, placed);
+        var responding =
+                view.endpoints().stream()
+                        .filter(at -> at.answered().isPresent())
+                        .map(EndpointView::url)
+                        .toList();
+        if (!left.isEmpty() && !responding.isEmpty()) {
+            var kept = external.hosts().stream().filter(host -> !left.contains(host)).toList();
+            cluster.write(
+                    new AdoptedSpec(
+                            spec.name(),
+                            external.withHosts(kept).withEndpoints(responding),
+                            spec.policies()));
+        }
+        return commands;
+    }
+}

@@ -1,0 +1,337 @@
+package dev.quorate.restore.node;
+
+import static dev.quorate.restore.external.ExternalSteps.wrongHosts;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.TargetReport;
+import dev.quorate.manager.replace.TargetReport.Activity;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.ExternalSteps;
+import dev.quorate.restore.external.MarkedData;
+import dev.quorate.restore.kubeadm.KubeadmNode;
+import dev.quorate.restore.systemd.SystemdNode;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
+
+/// The nodes in the spec of an external cluster. Reading them does not need etcd.
+///
+/// @param lost the error of each node that is silent or no longer has etcd's unit, by name
+public record Nodes(
+        Cluster cluster,
+        Path stateRoot,
+        List<HostSpec> hosts,
+        List<EtcdNode> usable,
+        NavigableMap<String, OperatorException> lost) {
+    private static final String DEFAULT_PEER_URL = "http://localhost:2380";
+
+    /// Reads every node in the spec.
+    ///
+    /// @throws OperatorException if Quorate cannot restore this installation, the spec has no
+    ///   hosts, or none is usable
+    public static Nodes read(Cluster cluster, Path stateRoot)
+            throws IOException, InterruptedException {
+        var external = cluster.spec().external().orElseThrow();
+        if (!external.restorableOnHosts()) {
+            cluster.requireManaged();
+        }
+        if (external.hosts().isEmpty()) {
+            throw wrongHosts(cluster, "the spec lists no hosts");
+        }
+        var nodes = inspect(cluster, stateRoot);
+        for (var failed : nodes.lost.values()) {
+            if (failed.code() != ErrorCode.HOST_UNREACHABLE
+                    && failed.code() != ErrorCode.UNIT_NOT_FOUND) {
+                throw failed;
+            }
+        }
+        if (nodes.usable.isEmpty()) {
+            throw nodes.lost.firstEntry().getValue();
+        }
+        return nodes;
+    }
+
+    private static Nodes inspect(Cluster cluster, Path stateRoot)
+            throws IOException, InterruptedException {
+        var external = cluster.spec().external().orElseThrow();
+        var found = new ConcurrentHashMap<HostSpec, EtcdNode>();
+        var failures = new ConcurrentSkipListMap<String, OperatorException>();
+        ExternalSteps.onAll(
+                external.hosts(),
+                host -> {
+                    try {
+                        found.put(
+                                host,
+                                external.systemdUnit().isPresent()
+                                        ? SystemdNode.read(
+                                                cluster.name(),
+                                                stateRoot,
+                                                host,
+                                                external.systemdUnit().get())
+                                        : KubeadmNode.read(cluster, stateRoot, host));
+                    } catch (OperatorException failed) {
+                        failures.put(host.name(), failed);
+                    }
+                });
+        var usable =
+                external.hosts().stream()
+                        .flatMap(host -> Stream.ofNullable(found.get(host)))
+                        .toList();
+        return new Nodes(cluster, stateRoot, external.hosts(), usable, failures);
+    }
+
+    /// Ends a restore that the record calls unfinished if the nodes show that it has finished.
+    /// Nodes that cannot be inspected show nothing.
+    public static void catchUp(Cluster cluster, Path stateRoot)
+            throws IOException, InterruptedException {
+        var record = cluster.record();
+        if (cluster.spec().external().filter(ExternalSpec::restoresOnHosts).isPresent()
+                && record.state() == State.RESTORING
+                && !cluster.state().awaitsVerification(record.incarnation())
+                && cluster.state().writable()) {
+            var nodes = inspect(cluster, stateRoot);
+            var _ =
+                    DataReplacement.catchUp(
+                            cluster.state(), nodes.report(), nodes::report, Set.of());
+        }
+    }
+
+    /// Reports which data the nodes have. A mark from before the adoption is ignored.
+    TargetReport report() throws IOException, InterruptedException {
+        var quorum =
+                cluster.observe(ExternalSteps.PROBE_TIMEOUT).voters().stream()
+                        .anyMatch(MemberView::healthy);
+        var members = new ArrayList<MarkedData>();
+        for (var node : usable) {
+            var facts = node.shell().facts(node.etcd());
+            var activity =
+                    facts.etcdEnabled() && quorum
+                            ? Activity.SERVING
+                            : facts.running() ? Activity.RUNNING : Activity.STOPPED;
+            members.add(new MarkedData(placement(node), activity, facts.directories()));
+        }
+        var record = cluster.record();
+        return MarkedData.report(members, record, record.createdAt());
+    }
+
+    static Placement placement(EtcdNode node) {
+        return new Placement(node.name(), node.member().name());
+    }
+
+    EtcdNode node(String name) {
+        return usable.stream().filter(node -> node.name().equals(name)).findFirst().orElseThrow();
+    }
+
+    /// Returns the lowest version, whose data every member can read.
+    EtcdVersion version() {
+        return usable.stream()
+                .map(node -> node.member().version())
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+
+    /// Requires that the nodes are the members of the cluster: an omitted voter would keep its old
+    /// data, and any other node may belong to another cluster.
+    ///
+    /// A first node that lost its data bootstraps a cluster of its own, with the same cluster ID.
+    /// The other nodes then are no longer members, but their settings name the first.
+    ///
+    /// @return the nodes and members that a restore leaves out
+    /// @throws OperatorException if there are any, unless they are silent and the operator has
+    ///   confirmed that they are lost
+    List<String> requireMembers(ClusterView view, ManagedTarget.Options options)
+            throws IOException, InterruptedException {
+        var members = members(view);
+        var ids = new HashMap<EtcdNode, String>();
+        for (var node : usable) {
+            node.shell().memberId().ifPresent(id -> ids.put(node, id.toString()));
+        }
+        for (var node : usable) {
+            var own = members.stream().filter(member -> member.runsOn(node, ids)).findFirst();
+            var url = node.member().peerUrl();
+            if (own.isEmpty() && members.stream().noneMatch(member -> member.wasJoinedBy(node))) {
+                throw wrongHosts(
+                        cluster,
+                        "etcd on node %s (%s) is not a known member of the cluster"
+                                .formatted(node.name(), url));
+            }
+            // etcd ignores this flag once it has data, and only kubeadm keeps it up to date.
+            if (node instanceof SystemdNode unit
+                    && own.filter(member ->
+                                    !member.peerUrls().equals(List.of(url))
+                                            && !member.hasDefaultUrl())
+                            .isPresent()) {
+                throw unit.refusal(
+                        "its --initial-advertise-peer-urls is %s, but its member has %s"
+                                .formatted(url, String.join(",", own.get().peerUrls())));
+            }
+        }
+        if (usable.stream().map(node -> node.member().name()).distinct().count() < usable.size()
+                || usable.stream().map(node -> node.member().peerUrl()).distinct().count()
+                        < usable.size()) {
+            throw wrongHosts(
+                    cluster, "two hosts in the spec have the same etcd member name or peer URL");
+        }
+        var omitted = new TreeMap<>(lost);
+        for (var member : members) {
+            if (!member.learner() && usable.stream().noneMatch(node -> member.runsOn(node, ids))) {
+                var label =
+                        "member %s (%s)"
+                                .formatted(member.name(), String.join(", ", member.peerUrls()));
+                var host = hostAt(member.peerUrls().getFirst()).filter(lost::containsKey);
+                var refusal =
+                        host.map(lost::get)
+                                .orElseGet(() ->
+                                        wrongHosts(cluster, "no host in the spec runs " + label));
+                if (view.answers().stream()
+                        .anyMatch(answer -> answer.member().toString().equals(member.id()))) {
+                    throw refusal.withProblem(
+                            "%s; etcd still responds there, and would keep serving the old data"
+                                    .formatted(refusal.problem()));
+                }
+                omitted.put(host.orElse(member.name()), refusal);
+            }
+        }
+        for (var former : cluster.knownMembers().former()) {
+            if (hostAt(former.endpoint()).isEmpty()) {
+                omitted.put(
+                        former.endpoint(),
+                        wrongHosts(
+                                cluster,
+                                "no host in the spec runs the member at %s, which vanished from the member list and may still have its data"
+                                        .formatted(former.endpoint())));
+            }
+        }
+        if (!omitted.isEmpty() && !options.skipUnreachable()) {
+            var first = omitted.firstEntry().getValue();
+            throw first.withRemedy(
+                    "%s\nif these are lost for good: %s. Check that they are off and cannot return with their data, and only then run:\nquorate %s --override unreachable-hosts --reason REASON"
+                            .formatted(
+                                    first.remedy(),
+                                    Text.printable(String.join(", ", omitted.keySet())),
+                                    options.command()));
+        }
+        return List.copyOf(omitted.keySet());
+    }
+
+    private Optional<String> hostAt(String url) {
+        var address = String.valueOf(URI.create(url).getHost());
+        return usable.stream()
+                .filter(node -> node.member().peerUrl().contains("//" + address + ":"))
+                .map(EtcdNode::name)
+                .findFirst()
+                .or(() ->
+                        hosts.stream()
+                                .filter(host ->
+                                        address.equals(host.address())
+                                                || address.equals("[" + host.address() + "]"))
+                                .map(HostSpec::name)
+                                .findFirst());
+    }
+
+    /// Returns the best available member list. A recovered manager has not seen any.
+    private List<Member> members(ClusterView view) throws IOException {
+        var known = cluster.knownMembers().members();
+        if (view.membership().filter(list -> list.confirmed() || known.isEmpty()).isPresent()) {
+            return view.members().stream()
+                    .map(MemberView::member)
+                    .map(at ->
+                            new Member(at.id().toString(), at.name(), at.peerUrls(), at.learner()))
+                    .toList();
+        }
+        if (!known.isEmpty()) {
+            return known.stream()
+                    .map(at -> new Member(at.id(), at.name(), at.peerUrls(), false))
+                    .toList();
+        }
+        return usable.stream()
+                .flatMap(node -> node.member().initialCluster().stream())
+                .distinct()
+                .map(entry -> entry.split("=", 2))
+                .map(entry -> new Member("", entry[0], List.of(entry[entry.length - 1]), false))
+                .toList();
+    }
+
+    private record Member(String id, String name, List<String> peerUrls, boolean learner) {
+        /// A restore without `--initial-advertise-peer-urls` leaves etcd's default peer URL in the
+        /// member list. Only the name identifies such a member once its data is lost.
+        boolean hasDefaultUrl() {
+            return peerUrls.equals(List.of(DEFAULT_PEER_URL));
+        }
+
+        /// @param ids the member ID in each node's data
+        boolean runsOn(EtcdNode node, Map<EtcdNode, String> ids) {
+            return id.equals(ids.get(node))
+                    || peerUrls.contains(node.member().peerUrl())
+                    || (hasDefaultUrl() && name.equals(node.member().name()));
+        }
+
+        boolean wasJoinedBy(EtcdNode node) {
+            return peerUrls.stream()
+                    .anyMatch(url -> node.member().initialCluster().contains(name + "=" + url));
+        }
+    }
+
+    /// Returns the owner's cluster token if it is safe for a restore on these nodes (ADR 8): they
+    /// are all members, and the cluster still has IDs from that token.
+    Optional<String> ownersToken(List<EtcdNode> restored) throws IOException {
+        var known = cluster.knownMembers();
+        var urls = restored.stream().map(node -> node.member().peerUrl()).toList();
+        var tokens = restored.stream().map(node -> node.member().token()).distinct().toList();
+        var ids = known.members().stream().map(member -> MemberId.parse(member.id())).toList();
+        return tokens.getFirst()
+                .filter(_ ->
+                        tokens.size() == 1
+                                && restored.size() == hosts.size()
+                                && known.former().stream()
+                                        .allMatch(former -> hostAt(former.endpoint()).isPresent())
+                                && known.members().stream()
+                                        .allMatch(member -> urls.containsAll(member.peerUrls())))
+                .filter(token ->
+                        urls.stream()
+                                .anyMatch(url -> ids.contains(MemberId.ofBootstrap(url, token))));
+    }
+
+    /// Returns the stopped units that have their data, if a majority of the nodes have theirs. The
+    /// kubelet restarts a static pod in any case.
+    public List<SystemdNode> restartable() throws IOException, InterruptedException {
+        var stopped = new ArrayList<SystemdNode>();
+        var intact = 0;
+        for (var node : usable) {
+            if (node instanceof SystemdNode unit && node.shell().memberId().isPresent()) {
+                intact++;
+                var facts = node.shell().facts(node.etcd());
+                if (facts.running() && !facts.etcdEnabled()) {
+                    stopped.add(unit);
+                }
+            }
+        }
+        return 2 * intact > hosts.size() ? stopped : List.of();
+    }
+}

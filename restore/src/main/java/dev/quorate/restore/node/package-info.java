@@ -1,0 +1,5 @@
+/// Restores an external cluster in place on nodes that Quorate reaches over SSH.
+@NullMarked
+package dev.quorate.restore.node;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,204 @@
+package dev.quorate.restore.systemd;
+
+import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.ServerSettings;
+
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The properties of a service that runs etcd, as `describe` in `systemd.sh` prints them. Methods
+/// throw [IllegalArgumentException] with the reason why the unit cannot be restored, which
+/// completes "it".
+///
+/// The rules are those of systemd.exec(5) and systemd.service(5). Variables can hold passwords, so
+/// no message repeats them.
+record EtcdUnit(Map<String, List<String>> properties) {
+    private static final Pattern COMMAND =
+            Pattern.compile("\\{ path=(.*?) ; argv\\[]=\\S+(.*?) ; ignore_errors=.*");
+
+    /// The form of Red Hat's packages.
+    private static final Pattern SHELL =
+            Pattern.compile(" -c (?:GOMAXPROCS=\\S+ )?(?:exec )?(/\\S*/etcd)((?: [^;&|`(<>]*)?)");
+
+    private static final Pattern WORD = Pattern.compile("(?:\"(?:\\\\.|[^\"])*\"|'[^']*'|\\S)+");
+    private static final Pattern ASSIGNMENT =
+            Pattern.compile(
+                    "(?m)^[ \\t]*(\\w+)[ \\t]*=[ \\t]*(?:\"([^\"]*)\"|'([^']*)'|(.*?))[ \\t]*$");
+    private static final Pattern REFERENCE =
+            Pattern.compile("\\$\\{(\\w+)}|(?<!\\S)\\$(\\w+)(?!\\S)");
+
+    /// With these, etcd may see other files or variables than Quorate does, or something else
+    /// starts and stops with it.
+    private static final List<String> UNSUPPORTED =
+            List.of(
+                    "RootDirectory",
+                    "RootImage",
+                    "BindPaths",
+                    "PassEnvironment",
+                    "UnsetEnvironment",
+                    "BoundBy",
+                    "TriggeredBy");
+
+    private static final List<String> USED = List.of("name", "data-dir", "wal-dir", "config-file");
+
+    static EtcdUnit parse(String output) {
+        return new EtcdUnit(
+                output.lines()
+                        .map(line -> line.split("=", 2))
+                        .filter(fields -> fields.length == 2 && !fields[1].isEmpty())
+                        .collect(
+                                Collectors.groupingBy(
+                                        fields -> fields[0],
+                                        Collectors.mapping(
+                                                fields -> fields[1], Collectors.toList()))));
+    }
+
+    private List<String> all(String property) {
+        return properties.getOrDefault(property, List.of());
+    }
+
+    /// Returns an empty string for a property that is not set.
+    String get(String property) {
+        return String.join("\n", all(property));
+    }
+
+    static void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new IllegalArgumentException(otherwise);
+        }
+    }
+
+    String user() {
+        return all("User").isEmpty() ? "root" : get("User");
+    }
+
+    /// Returns the program in group 1, and its arguments in group 2.
+    private MatchResult command() {
+        require(get("LoadState").equals("loaded"), "is " + get("LoadState"));
+        var command = COMMAND.matcher(get("ExecStart"));
+        require(command.matches(), "does not have exactly one ExecStart");
+        var shell = SHELL.matcher(command.group(2));
+        return command.group(1).matches(".*/(ba)?sh") && shell.matches() ? shell : command;
+    }
+
+    String program() {
+        var program = command().group(1);
+        require(
+                !program.matches(".*/(docker|podman|nerdctl|ctr|runc|crun|systemd-nspawn)"),
+                "starts a container with " + program);
+        require(program.matches("/.*/etcd[^/]*"), "runs %s instead of etcd".formatted(program));
+        return program;
+    }
+
+    /// Returns the flags and variables with which systemd would start etcd now.
+    ServerSettings settings() {
+        UNSUPPORTED.forEach(property -> require(all(property).isEmpty(), "has " + property));
+        require(!get("DynamicUser").equals("yes"), "has DynamicUser");
+        require(
+                all("MissingFile").isEmpty(),
+                "needs %s, which is missing".formatted(get("MissingFile")));
+        var variables = new HashMap<String, String>();
+        words(get("Environment")).stream()
+                .map(word -> word.split("=", 2))
+                .filter(pair -> pair.length == 2)
+                .forEach(pair -> variables.put(pair[0], pair[1]));
+        for (var file : all("Variables")) {
+            var text =
+                    ExternalNode.decoded(file)
+                            .replaceAll("(?m)^[ \\t]*[#;].*", "")
+                            .replaceAll("\\\\\\R", "");
+            ASSIGNMENT
+                    .matcher(text)
+                    .results()
+                    .forEach(found ->
+                            variables.put(
+                                    found.group(1),
+                                    Stream.of(2, 3, 4)
+                                            .flatMap(group -> Stream.ofNullable(found.group(group)))
+                                            .findFirst()
+                                            .orElseThrow()));
+        }
+        var arguments =
+                REFERENCE
+                        .matcher(command().group(2))
+                        .replaceAll(found ->
+                                Matcher.quoteReplacement(
+                                        variables.getOrDefault(
+                                                found.group(found.group(1) == null ? 2 : 1), "")));
+        var settings =
+                ServerSettings.of(
+                        variables.entrySet().stream().map(Object::toString).toList(),
+                        words(arguments));
+        if (!all("Arguments").isEmpty()) {
+            var running = ServerSettings.of(strings("Environ"), strings("Arguments"));
+            USED.forEach(flag ->
+                    require(
+                            running.get(flag).equals(settings.get(flag)),
+                            "is running with another --%s than its files have".formatted(flag)));
+        }
+        return settings;
+    }
+
+    private List<String> strings(String property) {
+        return List.of(ExternalNode.decoded(get(property)).split("\0", -1));
+    }
+
+    private static List<String> words(String text) {
+        return WORD.matcher(text)
+                .results()
+                .map(word -> word.group().replaceAll("[\"']", ""))
+                .toList();
+    }
+
+    /// Returns the absolute form of a path in etcd's settings.
+    String resolve(String path) {
+        var directory = get("WorkingDirectory").replaceFirst("^[!-]", "");
+        var resolved =
+                Path.of(directory.isEmpty() ? "/" : directory).resolve(path).normalize().toString();
+        require(resolved.matches("/[\\w@%+=:,./-]+"), "has the unusable path " + resolved);
+        return resolved;
+    }
+
+    /// The defaults are those of `server/embed/config.go` and `server/etcdmain/etcd.go`, etcd 3.6.
+    ExternalNode.Layout layout(ServerSettings settings) {
+        var data =
+                resolve(
+                        settings.get("data-dir")
+                                .orElse(settings.get("name").orElse("default") + ".etcd"));
+        var wal =
+                settings.get("wal-dir")
+                        .map(this::resolve)
+                        .filter(path -> !path.equals(data + "/member/wal"));
+        require(
+                wal.filter(path ->
+                                Path.of(path).startsWith(data + "/member")
+                                        || Path.of(data).startsWith(path))
+                        .isEmpty(),
+                "has a --wal-dir that cannot be renamed");
+        return new ExternalNode.Layout(data, wal.orElse(""), user() + ":" + get("Group"));
+    }
+
+    static EtcdNode.Member member(ServerSettings settings, EtcdVersion version) {
+        require(
+                !settings.enabled("force-new-cluster"),
+                "has --force-new-cluster, which would drop the other members");
+        var name = settings.get("name").orElse("default");
+        var peerUrl = settings.get("initial-advertise-peer-urls").orElse("http://localhost:2380");
+        return new EtcdNode.Member(
+                name,
+                peerUrl,
+                List.of(settings.get("initial-cluster").orElse(name + "=" + peerUrl).split(",")),
+                Optional.of(settings.get("initial-cluster-token").orElse("etcd-cluster")),
+                version);
+    }
+}

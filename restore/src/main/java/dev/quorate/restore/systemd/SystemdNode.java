@@ -1,0 +1,111 @@
+package dev.quorate.restore.systemd;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.ServerSettings;
+
+import java.io.IOException;
+import java.nio.file.Path;
+
+/// A node on which a systemd unit runs etcd. Quorate changes none of the owner's files; it only
+/// adds a drop-in while the member must not start.
+///
+/// @param etcd the name of the unit
+public record SystemdNode(ExternalNode shell, Member member, String etcd) implements EtcdNode {
+    /// Reads the unit, its environment files and its configuration file.
+    ///
+    /// @throws OperatorException if the node is unreachable, lacks the unit, or has one that
+    ///   Quorate does not fully understand
+    public static SystemdNode read(String cluster, Path stateRoot, HostSpec host, String name)
+            throws IOException, InterruptedException {
+        var shell = new ExternalNode(host, stateRoot, cluster, "systemd.sh");
+        var unit = EtcdUnit.parse(shell.call("inspect " + name, "describe", name));
+        if (unit.get("LoadState").equals("not-found")) {
+            throw ErrorCode.UNIT_NOT_FOUND.error(
+                    "node %s has no unit %s".formatted(host.name(), name),
+                    "install etcd on %s as before, without starting it, or correct external.systemd.unit in the spec"
+                            .formatted(host.name()));
+        }
+        if (unit.get("NeedDaemonReload").equals("yes")) {
+            throw ErrorCode.CONFLICT
+                    .error(
+                            "%s on node %s has changed since systemd read it"
+                                    .formatted(name, host.name()),
+                            ExternalNode.on(host, "systemctl daemon-reload"))
+                    .as(Failure.REFUSED);
+        }
+        try {
+            // An alias would lose its drop-in if the unit were disabled.
+            EtcdUnit.require(unit.get("Id").equals(name), "is an alias of " + unit.get("Id"));
+            var program = unit.program();
+            var version =
+                    shell.call("run " + program, "version", program, unit.user())
+                            .lines()
+                            .findFirst()
+                            .flatMap(line ->
+                                    EtcdVersion.reported(line.replaceFirst("^etcd Version: ", "")));
+            EtcdUnit.require(
+                    version.isPresent(),
+                    "runs %s, which is not etcd itself; a script may start a container"
+                            .formatted(program));
+            var settings = unit.settings();
+            var file = settings.get("config-file");
+            if (file.isPresent()) {
+                // With a configuration file, etcd ignores all other flags and variables.
+                settings =
+                        ServerSettings.ofYaml(shell.read(unit.resolve(file.get())))
+                                .orElseThrow(() ->
+                                        new IllegalArgumentException(
+                                                "has a --config-file that is not valid YAML"));
+            }
+            return new SystemdNode(
+                    shell.with(unit.layout(settings)),
+                    EtcdUnit.member(settings, version.orElseThrow()),
+                    name);
+        } catch (IllegalArgumentException unusable) {
+            throw refusal(shell, name, "it " + unusable.getMessage());
+        }
+    }
+
+    /// Returns the error for a unit that has to be restored by hand.
+    public OperatorException refusal(String reason) {
+        return refusal(shell, etcd, reason);
+    }
+
+    private static OperatorException refusal(ExternalNode shell, String unit, String reason) {
+        return ErrorCode.UNIT_UNSUPPORTED.error(
+                "cannot restore %s on node %s in place: %s"
+                        .formatted(unit, shell.host().name(), Text.printable(reason)),
+                "%s\nquorate dr runbook -c %s  # shows the manual procedure"
+                        .formatted(
+                                ExternalNode.on(shell.host(), "systemctl cat " + unit),
+                                shell.cluster()));
+    }
+
+    /// Returns the command that starts a unit which a restore has left blocked.
+    public static String unblockCommand(String unit) {
+        return "sh -c 'rm -f /etc/systemd/system/%1$s.d/zz-quorate-restore.conf && systemctl daemon-reload && systemctl start %1$s'"
+                .formatted(unit);
+    }
+
+    @Override
+    public void startEtcd(String initialCluster) throws IOException, InterruptedException {
+        shell.call("start etcd", "start_etcd", etcd);
+    }
+
+    /// Starts etcd on the data that it has, and does not wait.
+    public void restart() throws IOException, InterruptedException {
+        shell.call("start etcd", "restart", etcd);
+    }
+
+    @Override
+    public String logCommand(String component) {
+        return ExternalNode.on(shell.host(), "journalctl -u %s -n 50".formatted(etcd));
+    }
+}

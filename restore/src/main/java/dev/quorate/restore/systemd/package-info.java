@@ -1,0 +1,5 @@
+/// Reads, stops and starts the systemd unit that runs a member of an external cluster.
+@NullMarked
+package dev.quorate.restore.systemd;
+
+import org.jspecify.annotations.NullMarked;
