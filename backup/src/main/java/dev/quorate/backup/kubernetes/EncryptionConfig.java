@@ -3,6 +3,10 @@ package dev.quorate.backup.kubernetes;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.kubernetes.UnreadableValueException.Kind;
+import dev.quorate.backup.repository.ControlPlaneFiles.Version;
 
 import org.bouncycastle.crypto.engines.XSalsa20Engine;
 import org.bouncycastle.crypto.macs.Poly1305;
@@ -25,7 +29,9 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import javax.crypto.AEADBadTagException;
@@ -37,8 +43,10 @@ import javax.crypto.spec.SecretKeySpec;
 /// The keys of an API server's `EncryptionConfiguration`, which decrypt values that Kubernetes
 /// encrypted at rest (`k8s.io/apiserver/pkg/storage/value/encrypt`).
 public final class EncryptionConfig {
+    private static final String PASS_FILE = "pass an --encryption-config that has this key";
+
     /// The configuration without keys.
-    public static final EncryptionConfig NONE = new EncryptionConfig(List.of());
+    public static final EncryptionConfig NONE = new EncryptionConfig(List.of(), PASS_FILE);
 
     private static final List<String> PROVIDERS = List.of("aescbc", "aesgcm", "secretbox");
     private static final Pattern PREFIX = Pattern.compile("k8s:enc:([\\w-]+):v\\d+:([^:]+):");
@@ -46,28 +54,66 @@ public final class EncryptionConfig {
 
     private final List<Key> keys;
 
+    /// What to do about a value that none of the keys decrypts.
+    private final String remedy;
+
     private record Key(String provider, String name, SecretKeySpec secret) {}
 
-    private EncryptionConfig(List<Key> keys) {
+    private EncryptionConfig(List<Key> keys, String remedy) {
         this.keys = keys;
+        this.remedy = remedy;
     }
 
     /// Reads the file that the API server's `--encryption-provider-config` names.
     public static EncryptionConfig read(Path file) throws IOException {
-        JsonNode root;
         try {
             var text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+            return new EncryptionConfig(parse(text), PASS_FILE);
+        } catch (NoSuchFileException missing) {
+            throw invalid(file, "no such file");
+        } catch (DocumentException malformed) {
+            throw invalid(file, String.valueOf(malformed.getMessage()));
+        }
+    }
+
+    /// Adds the keys of all saved control plane files that the identities open. A key name may then
+    /// stand for several secrets.
+    public EncryptionConfig withSaved(List<Version> versions, AgeIdentities identities)
+            throws IOException {
+        var all = new LinkedHashSet<>(keys);
+        var advice =
+                versions.isEmpty()
+                        ? remedy
+                        : "the saved control plane files lack this key, so pass an"
+                                + " --encryption-config that has it";
+        for (var version : versions.reversed()) {
+            if (!version.opensWith(identities)) {
+                advice = "add --identity FILE with the escrow's identity, or " + PASS_FILE;
+                continue;
+            }
+            for (var text : version.open(identities).encryptionConfigs()) {
+                try {
+                    all.addAll(parse(text));
+                } catch (DocumentException _) {
+                    // The API server also rejects this file, so its keys have encrypted nothing.
+                }
+            }
+        }
+        return new EncryptionConfig(List.copyOf(all), advice);
+    }
+
+    private static List<Key> parse(String text) throws DocumentException {
+        JsonNode root;
+        try {
             root =
                     ObjectDecoder.JSON.valueToTree(
                             new Load(LoadSettings.builder().build()).loadFromString(text));
-        } catch (NoSuchFileException missing) {
-            throw invalid(file, "no such file");
         } catch (YamlEngineException | JacksonException malformed) {
             // The parser's message quotes the input, which contains keys.
-            throw invalid(file, "it is not valid YAML");
+            throw new DocumentException("it is not valid YAML");
         }
         if (!root.path("resources").isArray()) {
-            throw invalid(file, "it is not an EncryptionConfiguration");
+            throw new DocumentException("it is not an EncryptionConfiguration");
         }
         var keys = new ArrayList<Key>();
         for (var provider : PROVIDERS) {
@@ -79,15 +125,14 @@ public final class EncryptionConfig {
                                 Base64.getDecoder().decode(key.path("secret").asString("").strip());
                         keys.add(new Key(provider, name, new SecretKeySpec(secret, "AES")));
                     } catch (IllegalArgumentException malformed) {
-                        throw invalid(
-                                file,
+                        throw new DocumentException(
                                 "the secret of %s key \"%s\" is empty or not base64"
                                         .formatted(provider, name));
                     }
                 }
             }
         }
-        return new EncryptionConfig(keys);
+        return keys;
     }
 
     private static OperatorException invalid(Path file, String reason) {
@@ -96,15 +141,18 @@ public final class EncryptionConfig {
                 "pass the file that --encryption-provider-config of kube-apiserver names");
     }
 
+    public static boolean isEncrypted(byte[] value) {
+        return prefix(value).lookingAt();
+    }
+
+    private static Matcher prefix(byte[] value) {
+        int length = Math.min(value.length, PREFIX_BYTES_MAX);
+        return PREFIX.matcher(new String(value, 0, length, StandardCharsets.ISO_8859_1));
+    }
+
     /// Returns the plaintext, or the value itself if it is not encrypted.
     byte[] decrypt(byte[] etcdKey, byte[] value) throws UnreadableValueException {
-        var prefix =
-                PREFIX.matcher(
-                        new String(
-                                value,
-                                0,
-                                Math.min(value.length, PREFIX_BYTES_MAX),
-                                StandardCharsets.ISO_8859_1));
+        var prefix = prefix(value);
         if (!prefix.lookingAt()) {
             return value;
         }
@@ -114,9 +162,10 @@ public final class EncryptionConfig {
                         value, prefix.start(2), prefix.group(2).length(), StandardCharsets.UTF_8);
         var encrypted = Text.printable("encrypted with %s key \"%s\"".formatted(provider, name));
         if (!PROVIDERS.contains(provider)) {
-            throw new UnreadableValueException(encrypted + ", which only the API server can use");
+            throw new UnreadableValueException(
+                    Kind.KMS, encrypted + ", which only the API server can use");
         }
-        // Different resources may have different keys with the same name.
+        // A name may be used for several resources, or again after a rotation.
         var candidates =
                 keys.stream()
                         .filter(key -> key.provider().equals(provider) && key.name().equals(name))
@@ -126,7 +175,7 @@ public final class EncryptionConfig {
                 var plain =
                         open(key, etcdKey, Arrays.copyOfRange(value, prefix.end(), value.length));
                 // aescbc is not authenticated, so a wrong key can yield valid padding.
-                if (ObjectDecoder.isEncodedObject(plain)) {
+                if (ObjectDecoder.isPlaintext(plain)) {
                     return plain;
                 }
             } catch (GeneralSecurityException | IllegalArgumentException wrongKeyOrLength) {
@@ -134,11 +183,12 @@ public final class EncryptionConfig {
             }
         }
         throw new UnreadableValueException(
+                Kind.KEY,
                 encrypted
                         + (candidates.isEmpty()
-                                ? "; pass an --encryption-config that has this key"
-                                : ", but the key of that name in --encryption-config does not"
-                                        + " decrypt it"));
+                                ? "; "
+                                : ", but the key of that name does not decrypt it; ")
+                        + remedy);
     }
 
     private static byte[] open(Key key, byte[] etcdKey, byte[] data)

@@ -68,7 +68,17 @@ public record ObjectDecoder(EncryptionConfig encryption, String prefix) {
         return new StoredObject(json, List.of());
     }
 
-    static boolean isEncodedObject(byte[] plain) {
+    /// Tells a decrypted object from the random bytes that a wrong key yields. One in 256 of those
+    /// starts like JSON, so JSON must also parse.
+    static boolean isPlaintext(byte[] plain) {
+        try {
+            return isEncodedObject(plain) && (plain[0] != '{' || JSON.readTree(plain).isObject());
+        } catch (RuntimeException malformed) {
+            return false;
+        }
+    }
+
+    private static boolean isEncodedObject(byte[] plain) {
         return startsWith(plain, PROTOBUF)
                 || startsWith(plain, CBOR)
                 || startsWith(plain, new byte[] {'{'});

@@ -3,8 +3,29 @@ package dev.quorate.backup.kubernetes;
 /// A stored value cannot be decrypted or decoded. The message gives the cause, and never contains
 /// the object's data.
 public final class UnreadableValueException extends Exception {
+    /// The step that failed.
+    public enum Kind {
+        /// No available key decrypts the value.
+        KEY,
+        /// The key is in an external key management service.
+        KMS,
+        /// The plaintext cannot be decoded.
+        ENCODING
+    }
+
+    private final Kind kind;
+
     UnreadableValueException(String reason) {
+        this(Kind.ENCODING, reason);
+    }
+
+    UnreadableValueException(Kind kind, String reason) {
         super(reason);
+        this.kind = kind;
+    }
+
+    public Kind kind() {
+        return kind;
     }
 
     /// Returns the cause in lower case, without a final period.

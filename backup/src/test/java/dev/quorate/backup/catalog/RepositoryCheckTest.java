@@ -211,6 +211,7 @@ class RepositoryCheckTest {
                 9,
                 0,
                 Optional.empty(),
+                Optional.empty(),
                 new DrillRecord.Timing(
                         new DrillRecord.Phases(second, second, second, second, second), second),
                 100,

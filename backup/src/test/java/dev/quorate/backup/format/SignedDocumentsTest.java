@@ -110,6 +110,16 @@ class SignedDocumentsTest {
                 {"bytes":700,"createdAt":"2026-01-02T12:00:00Z","format":1,"sequence":4,"sha256":"SHA256",
                 "writtenAt":"2026-01-02T13:00:00.500Z"}
                 """),
+        KUBERNETES_DRILL(
+                DrillRecord.class,
+"""
+{"at":"2026-01-02T12:00:00Z","base":"20260102T120000.250Z-47","cluster":"prod",
+"etcdVersion":"3.6.16","format":1,"hashKv":7,"keys":40,"kubernetes":{"decoded":20,"decrypted":6,
+"files":[{"node":"h1","savedAt":"2026-01-01T12:00:00Z"}],"kms":1,"objects":30,"retired":5,
+"unchecked":2,"undecodable":3,"undecryptable":4},"lineage":"cdf818194e3a8c32-00ff","members":3,
+"milliseconds":{"compare":6,"fetch":1,"install":3,"rebuild":2,"start":4,"verify":5},
+"revision":50,"storedBytes":700,"target":"latest","toolVersion":"0.1.0"}
+"""),
         DRILL(
                 DrillRecord.class,
                 """

@@ -1,5 +1,6 @@
 package dev.quorate.cli.kube;
 
+import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.kubernetes.EncryptionConfig;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 
@@ -19,7 +20,8 @@ final class DecoderOptions {
             paramLabel = "FILE",
             description =
                     "The API server's EncryptionConfiguration, to read values that are encrypted"
-                            + " with aescbc, aesgcm or secretbox.")
+                        + " with aescbc, aesgcm or secretbox. Not needed if --identity opens the"
+                        + " saved control plane files.")
     private @Nullable Path file;
 
     @Option(
@@ -30,9 +32,23 @@ final class DecoderOptions {
                             + " /registry, /kubernetes.io and /openshift.io).")
     private String prefix = "";
 
+    private @Nullable EncryptionConfig given;
+
     ObjectDecoder decoder() throws IOException {
-        return new ObjectDecoder(
-                file == null ? EncryptionConfig.NONE : EncryptionConfig.read(file), prefix);
+        return new ObjectDecoder(given(), prefix);
+    }
+
+    /// Returns a decoder that also has the keys of the cluster's saved control plane files.
+    ObjectDecoder decoder(BackupScope scope) throws IOException {
+        return new ObjectDecoder(given().withSaved(scope.savedFiles(), scope.identities()), prefix);
+    }
+
+    /// Reads the file once, because it may be a pipe.
+    private EncryptionConfig given() throws IOException {
+        if (given == null) {
+            given = file == null ? EncryptionConfig.NONE : EncryptionConfig.read(file);
+        }
+        return given;
     }
 
     /// Returns the options that were given as command-line arguments.

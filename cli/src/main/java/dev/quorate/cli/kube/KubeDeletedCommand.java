@@ -74,7 +74,7 @@ public final class KubeDeletedCommand extends BaseCommand {
                             + ShellText.arguments(storage.arguments());
             var found =
                     new KubeDeletionService(scope)
-                            .find(query, storage.decoder(), options, terminal);
+                            .find(query, storage.decoder(scope), options, terminal);
             terminal.print(
                     found,
                     output.format,

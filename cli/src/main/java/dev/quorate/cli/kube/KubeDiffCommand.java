@@ -92,7 +92,11 @@ public final class KubeDiffCommand extends ObjectCommand {
                         ? withKeys(
                                 earlier,
                                 "From",
-                                from -> withKeys(later, "To", to -> service.diff(from, to)))
+                                from ->
+                                        withKeys(
+                                                later,
+                                                "To",
+                                                to -> withSavedKeys(service).diff(from, to)))
                         : withScope(
                                 null,
                                 scope -> {
@@ -107,7 +111,9 @@ public final class KubeDiffCommand extends ObjectCommand {
                                                                 scope,
                                                                 later,
                                                                 "To",
-                                                                to -> service.diff(from, to)));
+                                                                to ->
+                                                                        withSavedKeys(service)
+                                                                                .diff(from, to)));
                                     }
                                 });
         terminal()

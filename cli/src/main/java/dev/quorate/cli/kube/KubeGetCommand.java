@@ -24,7 +24,7 @@ import java.io.IOException;
         },
         footer = {
             "  quorate kube get deployment/web -c prod -n shop --to-time now-1h",
-            "  quorate kube get secret/db -c prod -n shop --encryption-config encryption.yaml"
+            "  quorate kube get secret/db -c prod -n shop --identity recovery.txt"
                     + " --show-secrets",
             "  quorate kube get configmap/settings -n shop --from-file snapshot.db -o json"
         })
@@ -50,7 +50,10 @@ public final class KubeGetCommand extends ObjectCommand {
         }
         var service = service(requireName(object), fields.presenter());
         var report =
-                withKeys(target(target), "Object as of", keys -> service.get(keys, terminal()));
+                withKeys(
+                        target(target),
+                        "Object as of",
+                        keys -> withSavedKeys(service).get(keys, terminal()));
 
         for (var manifest : report.items()) {
             terminal()

@@ -57,7 +57,7 @@ public final class KubeHistoryCommand extends ObjectCommand {
                         scope -> {
                             markIfUnverified(scope);
                             return file == null
-                                    ? service.history(scope, query, terminal())
+                                    ? withSavedKeys(service).history(scope, query, terminal())
                                     : service.historyOfFile(scope, query, terminal());
                         });
         terminal()

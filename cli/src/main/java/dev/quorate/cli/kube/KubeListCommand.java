@@ -51,7 +51,11 @@ public final class KubeListCommand extends ObjectCommand {
     public Integer call() throws IOException, InterruptedException {
         var labels = labels();
         var service = service(kind, new ObjectPresenter(false, false));
-        var report = withKeys(target(target), "Objects as of", keys -> service.list(keys, labels));
+        var report =
+                withKeys(
+                        target(target),
+                        "Objects as of",
+                        keys -> withSavedKeys(service).list(keys, labels));
         terminal()
                 .print(
                         report,

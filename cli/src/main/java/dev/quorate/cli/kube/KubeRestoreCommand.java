@@ -43,7 +43,7 @@ import java.util.stream.Stream;
         },
         footer = {
             "  quorate kube restore -c prod --namespace shop --kubeconfig admin.conf --dry-run",
-            "  quorate kube restore -c prod secret/db -n shop --encryption-config encryption.yaml",
+            "  quorate kube restore -c prod secret/db -n shop --identity recovery.txt",
             "  quorate kube restore -c prod --namespace shop --to-time now-1h"
         })
 public final class KubeRestoreCommand extends BaseCommand {
@@ -108,7 +108,7 @@ public final class KubeRestoreCommand extends BaseCommand {
         try (var scope =
                 trust.open(app(), option.required(), store.address(spec.commandLine()))
                         .withIdentities(identity.identities())) {
-            var service = services().kubeRestores(scope, storage.decoder());
+            var service = services().kubeRestores(scope, storage.decoder(scope));
             var config =
                     Kubeconfig.find(
                             Optional.ofNullable(kubeconfig),

@@ -7,6 +7,7 @@ import dev.quorate.app.kube.ObjectReport;
 import dev.quorate.app.kube.ObjectService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -47,6 +48,9 @@ abstract class ObjectCommand extends BaseCommand {
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
+
+    /// The decoder with the saved keys, once a cluster's backups have been opened.
+    private @Nullable ObjectDecoder saved;
 
     /// The options that select what is shown of an object.
     static final class FieldOptions {
@@ -102,6 +106,14 @@ abstract class ObjectCommand extends BaseCommand {
                 ShellText.arguments(source) + ShellText.arguments(storage.arguments()));
     }
 
+    /// Adds the saved encryption keys of the backups that are open.
+    final ObjectService withSavedKeys(ObjectService service) {
+        return saved == null
+                ? service
+                : new ObjectService(
+                        saved, service.presenter(), service.filter(), service.sourceOptions());
+    }
+
     final String requireName(String object) {
         if (!object.matches("[^/]+/[^/]+")) {
             throw usageError(
@@ -144,6 +156,7 @@ abstract class ObjectCommand extends BaseCommand {
         try (var scope =
                 trust.open(app(), cluster.name, store.address(spec.commandLine()))
                         .withIdentities(identities)) {
+            saved = storage.decoder(scope);
             return reader.read(scope);
         }
     }

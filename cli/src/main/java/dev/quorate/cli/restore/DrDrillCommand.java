@@ -6,6 +6,8 @@ import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.DrillResult;
+import dev.quorate.backup.catalog.DrillRecord;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -39,6 +41,9 @@ import java.util.Set;
                     + " machine, compares every key with the backup, and removes the cluster. The"
                     + " source cluster is not changed. The result is saved in the backup store and"
                     + " improves restore estimates. Exits with code 13 if the drill fails.",
+            "Also decodes every Kubernetes object, and exits with code 3 if that fails. With the"
+                + " escrow's --identity, the drill fails unless the saved keys decrypt the objects"
+                + " that are encrypted at rest.",
             "Then checks the preconditions of an in-place restore on the cluster's hosts, and exits"
                     + " with code 3 if they are not met."
         },
@@ -108,10 +113,41 @@ public final class DrDrillCommand extends BaseCommand {
             } catch (OperatorException | IOException failed) {
                 throw new AfterOutputException(failed);
             }
-            return drill.passed()
-                    ? checkInPlace(scope, point.chain().rawBytes())
-                    : Failure.MISMATCH.exitCode();
+            var unreadable = drill.kubernetes().isPresent() && advise(drill, scope);
+            if (!drill.passed()) {
+                return Failure.MISMATCH.exitCode();
+            }
+            int code = checkInPlace(scope, point.chain().rawBytes());
+            return unreadable ? ExitCode.WARNINGS : code;
         }
+    }
+
+    /// Suggests what to do about Kubernetes objects, and returns whether any is undecodable.
+    private boolean advise(DrillRecord drill, BackupScope scope) {
+        var found = drill.kubernetes().orElseThrow();
+        var options =
+                " -c %s --to-revision %s@%d"
+                                .formatted(scope.name(), drill.lineage(), drill.revision())
+                        + ShellText.arguments(store.arguments())
+                        + ShellText.arguments(trust.arguments())
+                        + ShellText.arguments(identity.arguments());
+        if (found.unchecked() > 0 && !found.files().isEmpty()) {
+            terminal()
+                    .next(
+                            "quorate dr drill%s --identity FILE  # the identity of the escrow"
+                                    .formatted(options));
+        }
+        if (found.undecryptable() > 0) {
+            terminal()
+                    .next(
+                            "quorate backup now -c %s  # saves the keys that the nodes have now"
+                                    .formatted(scope.name()));
+        }
+        if (found.undecryptable() + found.undecodable() > 0) {
+            terminal()
+                    .next("quorate kube list%s  # names the unreadable objects".formatted(options));
+        }
+        return found.undecodable() > 0;
     }
 
     private int checkInPlace(BackupScope scope, long bytes) throws InterruptedException {

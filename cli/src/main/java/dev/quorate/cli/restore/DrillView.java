@@ -23,6 +23,7 @@ final class DrillView {
                                         Text.count(drill.keys(), "key"))
                         : "Drill FAILED: " + Text.printable(drill.problem().orElseThrow()));
         lines.add(recoveryTime(drill));
+        lines.addAll(kubernetes(drill));
         if (!drill.seconds().compare().isZero()) {
             lines.add(
                     "Keys compared in %s. The scratch cluster was removed."
@@ -64,8 +65,42 @@ final class DrillView {
                         : "Last drill FAILED %s ago: %s"
                                 .formatted(age, Text.printable(last.problem().orElseThrow())));
         lines.add(recoveryTime(last));
+        lines.addAll(kubernetes(last));
         lines.add("");
         lines.addAll(table.lines());
+        return lines;
+    }
+
+    private static List<String> kubernetes(DrillResult drill) {
+        if (drill.kubernetes().isEmpty()) {
+            return List.of();
+        }
+        var found = drill.kubernetes().get();
+        var lines = new ArrayList<String>();
+        lines.add(
+                "Kubernetes objects: %s of %s decoded%s"
+                        .formatted(
+                                Text.number(found.decoded()),
+                                Text.number(found.objects()),
+                                found.decrypted() == 0
+                                        ? ""
+                                        : ", %s decrypted with the saved keys"
+                                                .formatted(Text.number(found.decrypted()))));
+        found.limitations().forEach(line -> lines.add("  " + line));
+        var files =
+                found.files().stream()
+                        .map(saved ->
+                                "%s saved %s (%s before the drill)"
+                                        .formatted(
+                                                Text.printable(saved.node()),
+                                                Text.time(saved.savedAt()),
+                                                Text.age(
+                                                        Duration.between(
+                                                                saved.savedAt(), drill.at()))))
+                        .toList();
+        lines.add(
+                "Control plane files: "
+                        + (files.isEmpty() ? "none saved" : String.join(", ", files)));
         return lines;
     }
 

@@ -2,6 +2,7 @@ package dev.quorate.restore.drill;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -44,8 +45,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /// Runs a restore drill with the same steps as a real restore: fetch, rebuild, install, start and
-/// verify. It then compares every key and removes the scratch cluster. If a drill is interrupted,
-/// the next drill of the same cluster cleans up.
+/// verify. It then compares every key, decodes Kubernetes objects, and removes the scratch cluster.
+/// If a drill is interrupted, the next drill of the same cluster cleans up.
 public final class DrillRunner {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
 
@@ -53,6 +54,7 @@ public final class DrillRunner {
     private final RestoreSource source;
     private final RestorePlan plan;
     private final Settings settings;
+    private final ObjectCheck objects;
 
     /// The settings of a drill.
     ///
@@ -69,11 +71,16 @@ public final class DrillRunner {
             InstantSource clock) {}
 
     public DrillRunner(
-            ManagerState managerState, RestoreSource source, RestorePlan plan, Settings settings) {
+            ManagerState managerState,
+            RestoreSource source,
+            RestorePlan plan,
+            Settings settings,
+            ObjectCheck objects) {
         this.managerState = managerState;
         this.source = source;
         this.plan = plan;
         this.settings = settings;
+        this.objects = objects;
     }
 
     /// The receivers of progress.
@@ -235,6 +242,17 @@ public final class DrillRunner {
                                                 summary,
                                                 comparison.differing(),
                                                 listeners.transfer()));
+                if (problem.isEmpty()) {
+                    kept.forEach(key -> objects.add(key.key(), key.value()));
+                    problem =
+                            objects.result()
+                                    .filter(found -> found.undecryptable() > 0)
+                                    .map(found ->
+                                            "the saved encryption keys cannot decrypt "
+                                                    + Text.count(
+                                                            found.undecryptable(),
+                                                            "Kubernetes object"));
+                }
             } catch (EtcdException unanswered) {
                 problem =
                         Optional.of(
@@ -257,6 +275,7 @@ public final class DrillRunner {
                     keys,
                     redaction.hashKv(hashKv),
                     problem,
+                    objects.result(),
                     new DrillRecord.Timing(
                             new DrillRecord.Phases(fetch, rebuild, install, start, verify),
                             compared),

@@ -7,6 +7,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.DrillRecord;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.OperationListener;
@@ -91,7 +92,12 @@ class DrillRunnerTest {
                         "test",
                         Duration.ofMinutes(1),
                         CLOCK);
-        return new DrillRunner(ManagerState.open(root.resolve("home")), archive(), plan, setting)
+        return new DrillRunner(
+                        ManagerState.open(root.resolve("home")),
+                        archive(),
+                        plan,
+                        setting,
+                        new ObjectCheck(List.of(), AgeIdentities.NONE))
                 .run(
                         new DrillRunner.Listeners(
                                 OperationListener.none(), TransferListener.none(), damage::add));

@@ -164,7 +164,9 @@ final class RestoreAdvisor {
         if (incidents.stream()
                 .flatMap(each -> each.objects().stream())
                 .anyMatch(key -> key.resource().equals("secrets"))) {
-            notes.add("If Kubernetes encrypts Secrets at rest, add --encryption-config FILE.");
+            notes.add(
+                    "If Kubernetes encrypts Secrets at rest, add --identity FILE with the escrow's"
+                            + " identity, or --encryption-config FILE.");
         }
         if (incidents.isEmpty() || incidents.size() > BURSTS_MAX) {
             commands.add(

@@ -14,6 +14,7 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.ControlPlaneFiles.Version;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.verify.HighWatermark;
@@ -288,6 +289,11 @@ public record BackupScope(
     /// @throws OperatorException [Failure#WRONG_KEY] if there is none
     public VerifyingKey requireSigner() {
         return signer.orElseGet(this::requireTrust);
+    }
+
+    /// Returns the saved files of the control plane nodes, oldest first.
+    public List<Version> savedFiles() throws IOException {
+        return signer.isEmpty() ? List.of() : repository.controlPlaneFiles().versions(signer.get());
     }
 
     /// Opens the archive.

@@ -35,6 +35,7 @@ import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /// Runs a scheduled drill: restores the latest revision into a one-member cluster, as `dr drill`
 /// does.
@@ -257,10 +258,11 @@ public final class DrillJob implements Job {
         if (drill.passed()) {
             return Outcome.succeeded(
                     "passed: revision %d, %s verified, recovery time %s"
-                            .formatted(
-                                    drill.revision(),
-                                    Text.count(drill.keys(), "key"),
-                                    Text.seconds(drill.phases().total())));
+                                    .formatted(
+                                            drill.revision(),
+                                            Text.count(drill.keys(), "key"),
+                                            Text.seconds(drill.phases().total()))
+                            + drill.kubernetes().map(DrillJob::summary).orElse(""));
         }
         if (!compared(drill)) {
             throw ErrorCode.DRILL_FAILED.error(
@@ -269,5 +271,15 @@ public final class DrillJob implements Job {
                     remedy);
         }
         return Outcome.warning("FAILED: " + drill.problem().orElseThrow(), remedy);
+    }
+
+    private static String summary(DrillRecord.Kubernetes found) {
+        return "; %s decoded, %s decrypted"
+                        .formatted(
+                                Text.count(found.decoded(), "Kubernetes object"),
+                                Text.number(found.decrypted()))
+                + found.limitations().stream()
+                        .map(line -> "; " + line)
+                        .collect(Collectors.joining());
     }
 }

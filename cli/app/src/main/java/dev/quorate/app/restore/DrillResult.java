@@ -24,6 +24,7 @@ public record DrillResult(
         long keys,
         long hashKv,
         long storedBytes,
+        Optional<DrillRecord.Kubernetes> kubernetes,
         Seconds seconds) {
     /// The recovery time, and the time for the key comparison, which is not part of it.
     public record Seconds(@JsonUnwrapped PhaseTimes phases, Duration compare) {}
@@ -50,6 +51,7 @@ public record DrillResult(
                 drill.keys(),
                 drill.hashKv(),
                 drill.storedBytes(),
+                drill.kubernetes(),
                 new Seconds(PhaseTimes.of(drill.phases()), drill.timing().compare()));
     }
 }

@@ -21,6 +21,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
+import dev.quorate.restore.drill.ObjectCheck;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RestoreSource;
@@ -107,7 +108,9 @@ public record DrillService(AppContext app, BackupScope scope) {
     public DrillRecord run(
             Plan plan, DrillRunner.Settings settings, DrillRunner.Listeners listeners)
             throws IOException, InterruptedException {
-        return new DrillRunner(scope.managerState(), plan.source(), plan.restore(), settings)
+        var objects = new ObjectCheck(scope.savedFiles(), scope.identities());
+        return new DrillRunner(
+                        scope.managerState(), plan.source(), plan.restore(), settings, objects)
                 .run(listeners);
     }
 

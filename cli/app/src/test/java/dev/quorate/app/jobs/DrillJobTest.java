@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.restore.DrillServiceTest;
+import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.manager.state.LockManager;
 
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
@@ -31,6 +33,24 @@ class DrillJobTest {
         var outcome = DrillJob.outcome(drill, Optional.empty());
 
         assertThat(outcome.message()).isEqualTo("FAILED: found 8 keys, expected 9");
+    }
+
+    @Test
+    void passesButSaysWhichObjectsWereNotChecked() {
+        var drill =
+                DrillServiceTest.drill(
+                        140,
+                        9,
+                        Optional.empty(),
+                        Optional.of(new DrillRecord.Kubernetes(9, 7, 0, 0, 0, 0, 2, 0, List.of())));
+
+        var outcome = DrillJob.outcome(drill, Optional.empty());
+
+        assertThat(outcome.succeeded()).isTrue();
+        assertThat(outcome.message())
+                .endsWith(
+                        "0 decrypted; 2 encrypted objects not checked: no control plane files are"
+                                + " saved");
     }
 
     @Test

@@ -58,6 +58,14 @@ public class DrillServiceTest {
 
     /// Returns the record of a scheduled drill of encrypted backups.
     public static DrillRecord drill(long revision, long keys, Optional<String> problem) {
+        return drill(revision, keys, problem, Optional.empty());
+    }
+
+    public static DrillRecord drill(
+            long revision,
+            long keys,
+            Optional<String> problem,
+            Optional<DrillRecord.Kubernetes> kubernetes) {
         var second = Duration.ofSeconds(1);
         return new DrillRecord(
                 "dev",
@@ -70,6 +78,7 @@ public class DrillServiceTest {
                 keys,
                 0,
                 problem,
+                kubernetes,
                 new DrillRecord.Timing(
                         new DrillRecord.Phases(second, second, second, second, second),
                         keys == 0 ? Duration.ZERO : second),
