@@ -1,0 +1,36 @@
+package dev.quorate.tests.adoption;
+
+import org.junit.jupiter.api.AfterEach;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.tests.restores.DataTargetContract;
+import dev.quorate.tests.servers.Fleet;
+import java.time.InstantSource;
+import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.restore.node.Nodes;
+import org.jspecify.annotations.Nullable;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.tests.hosts.SystemdEtcd;
+
+/// Runs the contract on systemd units with a configuration file and a separate log directory.
+class SystemdTargetIT extends DataTargetContract {
+    private @Nullable SystemdEtcd etcd;
+
+    @Override
+    protected void start() throws Exception {
+        etcd = SystemdEtcd.start(SystemdEtcd.Style.YAML, Fleet.VERSION);
+        etcd.adopt(quorate);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        if (etcd != null) {
+            etcd.close();
+        }
+    }
+
+    @Override
+    protected DataTarget open(Cluster cluster) throws Exception {
+        return new NodeTarget(Nodes.read(cluster, quorate.stateRoot()), OPTIONS, InstantSource.system(), ProgressListener.NONE);
+    }
+}
