@@ -5,7 +5,7 @@
 !{var owner = book.owner();}
 ## A member is down
 
-Quorate does not change this cluster. It follows membership changes and continues its backups while the cluster has quorum.
+Quorate does not repair the members of this cluster. It follows membership changes and continues its backups while the cluster has quorum.
 
 @if(owner.installation() == KUBEADM)
 Read etcd's log on the failed node. If the member's data is lost, remove the member with `etcdctl member remove`, run `kubeadm reset` on that node, and join it again with `kubeadm join --control-plane`. Never start the first control plane node with an empty data directory: it may create a cluster of its own.
@@ -41,11 +41,12 @@ Check the restore point. If etcd has restarted with an empty data directory, the
 quorate restore plan -c ${name} --latest --to-file ${SNAPSHOT}${book.newMachineOptions()}
 ```
 
-@if(owner.installation() == KUBEADM)
-If the spec lists the control plane nodes under `hosts` and all of them are reachable, this one command on the manager restores the cluster. Otherwise, follow the remaining steps:
+@if(owner.installation() == KUBEADM || owner.installation().usesSystemd())
+If the spec lists the nodes under `hosts`, one command on the manager does the rest. The first recovers from the best surviving member or the backups, also without lost nodes. The second returns to a point in the backups. Otherwise, follow the remaining steps:
 
 ```sh
-quorate restore run --latest --in-place -c ${name}${book.readOptions()}
+quorate dr recover-quorum -c ${name}${book.readOptions()}
+quorate restore run --latest --in-place -c ${name}${book.readOptions()}  # or this
 ```
 @endif
 

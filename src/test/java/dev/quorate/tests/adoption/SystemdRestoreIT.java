@@ -1,28 +1,29 @@
 package dev.quorate.tests.adoption;
 
-import org.junit.jupiter.api.AfterEach;
-import dev.quorate.tests.fixture.CommandRun;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.time.Duration;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
-import java.nio.file.Files;
-import dev.quorate.tests.servers.Fleet;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.quorate.tests.fixture.Quorate;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import dev.quorate.tests.hosts.SystemdEtcd;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import dev.quorate.tests.hosts.TestHost;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.hosts.SystemdEtcd;
 import dev.quorate.tests.hosts.SystemdEtcd.Style;
+import dev.quorate.tests.hosts.TestHost;
+import dev.quorate.tests.servers.Fleet;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 
 /// Restores and recovers adopted clusters whose members are systemd units.
 @Tag("full")
@@ -33,7 +34,10 @@ class SystemdRestoreIT {
     private static final String UNDO = "restore undo -c prod --confirm prod";
     private static final String RECOVER = "dr recover-quorum -c prod --confirm prod";
     private static final String OVERRIDE = " --override unreachable-hosts --reason lost";
-    private static final String OWNERS_FILES = "find /etc /lib/systemd/system -path '*etcd*' -o -path '*store@*' -o -name main.yaml | sort | xargs stat -c '%n %s %a' | grep -v '.d '; cat /etc/default/etcd /etc/etcd.env /etc/main.yaml 2>&1 | sha256sum";
+    private static final String OWNERS_FILES =
+            "find /etc /lib/systemd/system -path '*etcd*' -o -path '*store@*' -o -name main.yaml |"
+                    + " sort | xargs stat -c '%n %s %a' | grep -v '.d '; cat /etc/default/etcd"
+                    + " /etc/etcd.env /etc/main.yaml 2>&1 | sha256sum";
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
@@ -62,27 +66,37 @@ class SystemdRestoreIT {
         put(1, "good");
         run("backup now -c prod").expect(0);
         long discarded = put(1, "bad");
-        node(3).succeed("systemd-run -u watcher -p Requires=%s %s watch config".formatted(style.unit, etcd.etcdctl(node(3))));
+        node(3).succeed(
+                        "systemd-run -u watcher -p Requires=%s %s watch config"
+                                .formatted(style.unit, etcd.etcdctl(node(3))));
 
         killAfter(LATEST, "Stopped etcd");
         node(2).kill();
         node(2).start();
         assertThat(node(2).run("systemctl start " + style.unit).exitCode()).isNotZero();
         assertThat(node(2).run("pidof etcd").out()).isEmpty();
-        assertThat(run("cluster status prod").toString()).contains("restore has not finished");
-        assertThat(run(LATEST).expect(0).err()).contains("This resumes", "every member matches").doesNotContain("Kubernetes");
+        assertThat(run("cluster status prod").toString())
+                .containsIgnoringWhitespaces("restore has not finished");
+        assertThat(run(LATEST).expect(0).err())
+                .contains("This resumes", "every member matches")
+                .doesNotContain("Kubernetes");
 
         assertServes("good", 1, 2, 3);
         assertThat(node(1).succeed(OWNERS_FILES)).isEqualTo(files);
-        assertThat(node(1).run("ls /etc/systemd/system/%s.d".formatted(style.unit)).exitCode()).isNotZero();
-        assertThat(etcdctl(1, "member list")).as("the members with the owner's token").isEqualTo(members);
-        await("the watcher to learn that it must list again").atMost(DEADLINE)
+        assertThat(node(1).run("ls /etc/systemd/system/%s.d".formatted(style.unit)).exitCode())
+                .isNotZero();
+        assertThat(etcdctl(1, "member list"))
+                .as("the members with the owner's token")
+                .isEqualTo(members);
+        await("the watcher to learn that it must list again")
+                .atMost(DEADLINE)
                 .until(() -> node(3).succeed("journalctl -u watcher").contains("compacted"));
         assertThat(put(1, "restored")).isGreaterThan(discarded);
 
         run(UNDO).expect(0);
         assertServes("bad", 1, 2, 3);
-        assertThat(run("cluster status prod").expect(0).toString()).doesNotContain("outside Quorate");
+        assertThat(run("cluster status prod").expect(0).toString())
+                .doesNotContain("outside Quorate");
     }
 
     @Test
@@ -90,25 +104,46 @@ class SystemdRestoreIT {
         start(Style.DEBIAN, "3.4.23");
         var database = node(1);
         database.installPackages("patroni", "python3-etcd", "postgresql");
-        SystemdEtcd.append(database, "/etc/patroni/config.yml",
+        SystemdEtcd.append(
+                database,
+                "/etc/patroni/config.yml",
                 """
                 {scope: pg, name: pg1, restapi: {listen: "127.0.0.1:8008", connect_address: "%1$s:8008"},
                  etcd3: {hosts: "%1$s:2379,%2$s:2379"}, bootstrap: {dcs: {ttl: 30, loop_wait: 2, retry_timeout: 5}},
                  postgresql: {listen: "127.0.0.1:5433", connect_address: "%1$s:5433", data_dir: /var/lib/postgresql/pg, bin_dir: %3$s,
                    authentication: {superuser: {username: postgres}, replication: {username: replicator}}}}
-                """.formatted(database.address(), node(2).address(), database.succeed("echo /usr/lib/postgresql/*/bin")));
+                """
+                        .formatted(
+                                database.address(),
+                                node(2).address(),
+                                database.succeed("echo /usr/lib/postgresql/*/bin")));
         database.succeed("install -d -m 1777 /dev/shm; systemctl restart patroni");
-        var leads = "curl -sf 127.0.0.1:8008/leader && curl -s 127.0.0.1:8008/config | grep -q '\"ttl\": %d'";
-        await("Patroni").atMost(DEADLINE).until(() -> database.run(leads.formatted(30)).exitCode() == 0);
+        var leads =
+                "curl -sf 127.0.0.1:8008/leader && curl -s 127.0.0.1:8008/config | grep -q"
+                        + " '\"ttl\": %d'";
+        await("Patroni")
+                .atMost(DEADLINE)
+                .until(() -> database.run(leads.formatted(30)).exitCode() == 0);
         run("backup now -c prod").expect(0);
         database.succeed("curl -sf -X PATCH -d '{\"ttl\": 99}' 127.0.0.1:8008/config");
-        await("the new setting").atMost(DEADLINE).until(() -> database.run(leads.formatted(99)).exitCode() == 0);
+        await("the new setting")
+                .atMost(DEADLINE)
+                .until(() -> database.run(leads.formatted(99)).exitCode() == 0);
         var process = database.succeed("systemctl show -p MainPID patroni");
 
         run(LATEST).expect(0);
 
-        await("the restored setting").atMost(DEADLINE).until(() -> database.run(leads.formatted(30)).exitCode() == 0);
-        await("a write").atMost(DEADLINE).until(() -> database.run("sudo -iu postgres psql -h 127.0.0.1 -p 5433 -c 'create table t ()'").exitCode() == 0);
+        await("the restored setting")
+                .atMost(DEADLINE)
+                .until(() -> database.run(leads.formatted(30)).exitCode() == 0);
+        await("a write")
+                .atMost(DEADLINE)
+                .until(() ->
+                        database.run(
+                                                "sudo -iu postgres psql -h 127.0.0.1 -p 5433 -c"
+                                                        + " 'create table t ()'")
+                                        .exitCode()
+                                == 0);
         assertThat(database.succeed("systemctl show -p MainPID patroni")).isEqualTo(process);
     }
 
@@ -118,16 +153,22 @@ class SystemdRestoreIT {
         var processes = node(1).succeed("pidof etcd");
         var last = node(3);
 
-        last.succeed("cd /usr/local/bin; mv etcd real; printf '#!/bin/sh\\nexec docker run etcd\\n' >etcd; chmod +x etcd");
+        last.succeed(
+                "cd /usr/local/bin; mv etcd real; printf '#!/bin/sh\\nexec docker run etcd\\n'"
+                        + " >etcd; chmod +x etcd");
         var container = run(LATEST);
         container.expectRefusal(6, "node h3", "a script may start a container");
         assertThat(container.out()).contains("systemctl stop etcd", "snapshot restore");
         last.succeed("cd /usr/local/bin; mv real etcd");
 
-        for (var change : Map.of(
-                "ETCD_DATA_DIR=/var/lib/other", "is running with another --data-dir",
-                "ETCD_FORCE_NEW_CLUSTER=true", "has --force-new-cluster",
-                "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://h3:2380", "but its member has").entrySet()) {
+        for (var change :
+                Map.of(
+                                "ETCD_DATA_DIR=/var/lib/other",
+                                        "is running with another --data-dir",
+                                "ETCD_FORCE_NEW_CLUSTER=true", "has --force-new-cluster",
+                                "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://h3:2380",
+                                        "but its member has")
+                        .entrySet()) {
             SystemdEtcd.append(last, "/etc/etcd.env", change.getKey());
             run(LATEST).expectRefusal(6, change.getValue());
             last.succeed("sed -i '$d' /etc/etcd.env");
@@ -164,7 +205,8 @@ class SystemdRestoreIT {
         for (var node : List.of(node(1), node(2))) {
             etcd.wipe(node);
             node.run("systemctl start " + Style.YAML.unit);
-            assertThat(node.succeed("journalctl -u " + Style.YAML.unit)).contains("has already been bootstrapped");
+            assertThat(node.succeed("journalctl -u " + Style.YAML.unit))
+                    .contains("has already been bootstrapped");
         }
 
         etcd.nodes().forEach(etcd::wipe);
@@ -183,7 +225,8 @@ class SystemdRestoreIT {
         run(RECOVER).expectRefusal(15, "h1, h2", "--override unreachable-hosts");
         var recovered = run(RECOVER + OVERRIDE).expect(0);
 
-        assertThat(recovered.err()).contains("Stop the Kubernetes API servers first", "systemctl restart kubelet");
+        assertThat(recovered.err())
+                .contains("Stop the Kubernetes API servers first", "systemctl restart kubelet");
         assertThat(spec()).doesNotContain(node(1).address(), node(2).address());
         assertServes("/registry/survives", 3);
         node(1).start();
@@ -199,11 +242,20 @@ class SystemdRestoreIT {
         etcd.wipe(node(1));
         etcd.wipe(node(2));
         for (var node : List.of(node(1), node(2))) {
-            var added = await().atMost(DEADLINE).until(() -> run(printed(recovered, "member add " + node.name())), add -> add.exitCode() == 0).out();
-            SystemdEtcd.append(node, "/etc/default/etcd", added.substring(added.indexOf("ETCD_NAME")));
+            var added =
+                    await().atMost(DEADLINE)
+                            .until(
+                                    () -> run(printed(recovered, "member add " + node.name())),
+                                    add -> add.exitCode() == 0)
+                            .out();
+            SystemdEtcd.append(
+                    node, "/etc/default/etcd", added.substring(added.indexOf("ETCD_NAME")));
             node.succeed("systemctl start etcd");
             var id = added.replaceAll("(?s)Member +(\\w+) added.*", "$1");
-            await().atMost(DEADLINE).until(() -> run(printed(recovered, "member promote").replace("ID", id)).exitCode() == 0);
+            await().atMost(DEADLINE)
+                    .until(() ->
+                            run(printed(recovered, "member promote").replace("ID", id)).exitCode()
+                                    == 0);
         }
         run(printed(recovered, "cluster adopt") + " --yes").expect(0);
         run(LATEST).expect(0);
@@ -215,7 +267,12 @@ class SystemdRestoreIT {
         start(Style.YAML, Fleet.VERSION);
         put(1, "only on the members");
         for (var node : etcd.nodes()) {
-            SystemdEtcd.append(node, "/usr/local/bin/mv", "#!/bin/sh\ncase $3 in */quarantine-*/member) echo power cut >&2; exit 1;; esac\nexec /bin/mv \"$@\"");
+            SystemdEtcd.append(
+                    node,
+                    "/usr/local/bin/mv",
+                    "#!/bin/sh\n"
+                        + "case $3 in */quarantine-*/member) echo power cut >&2; exit 1;; esac\n"
+                        + "exec /bin/mv \"$@\"");
             node.succeed("chmod +x /usr/local/bin/mv");
         }
         run(LATEST).expectRefusal(15, "power cut", "has not finished");
@@ -230,7 +287,12 @@ class SystemdRestoreIT {
         start(Style.YAML, Fleet.VERSION);
         put(1, "good");
         run("backup now -c prod").expect(0);
-        SystemdEtcd.append(node(3), "/usr/local/bin/rm", "#!/bin/sh\ncase $2 in *.conf) echo power cut >&2; exit 1;; esac\nexec /bin/rm \"$@\"");
+        SystemdEtcd.append(
+                node(3),
+                "/usr/local/bin/rm",
+                "#!/bin/sh\n"
+                        + "case $2 in *.conf) echo power cut >&2; exit 1;; esac\n"
+                        + "exec /bin/rm \"$@\"");
         node(3).succeed("chmod +x /usr/local/bin/rm");
         run(LATEST).expectRefusal(15, "power cut");
         node(3).succeed("/bin/rm /usr/local/bin/rm");
@@ -240,12 +302,23 @@ class SystemdRestoreIT {
         var finished = run(LATEST).expect(0);
 
         node(3).start();
-        node(3).succeed(finished.err().lines().filter(line -> line.contains("if it returns")).findFirst().orElseThrow().replace("next:", ""));
+        node(3).succeed(
+                        finished.err()
+                                .lines()
+                                .filter(line -> line.contains("if it returns"))
+                                .findFirst()
+                                .orElseThrow()
+                                .replace("next:", ""));
         assertServes("written after the start", 1, 2, 3);
     }
 
     private static String printed(CommandRun run, String part) {
-        return run.err().lines().filter(line -> line.contains(part)).findFirst().orElseThrow().replaceAll("^.*?quorate |  #.*", "");
+        return run.err()
+                .lines()
+                .filter(line -> line.contains(part))
+                .findFirst()
+                .orElseThrow()
+                .replaceAll("^.*?quorate |  #.*", "");
     }
 
     private String spec() throws IOException {
@@ -263,7 +336,9 @@ class SystemdRestoreIT {
     /// Returns the revision.
     private long put(int number, String value) {
         etcd.awaitHealthy(node(number));
-        return Long.parseLong(etcdctl(number, "put config '%s' -w json".formatted(value)).replaceAll(".*\"revision\":(\\d+).*", "$1"));
+        return Long.parseLong(
+                etcdctl(number, "put config '%s' -w json".formatted(value))
+                        .replaceAll(".*\"revision\":(\\d+).*", "$1"));
     }
 
     private void assertServes(String value, int... numbers) {
@@ -282,7 +357,9 @@ class SystemdRestoreIT {
 
     private void killAfter(String command, String progress) throws IOException {
         var running = quorate.start(command.split(" "));
-        assertThat(running.awaitCondition(() -> running.errors().contains(progress))).as(running.errors()).isTrue();
+        assertThat(running.awaitCondition(() -> running.errors().contains(progress)))
+                .as(running.errors())
+                .isTrue();
         running.kill();
     }
 }

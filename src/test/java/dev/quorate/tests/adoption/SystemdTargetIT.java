@@ -1,16 +1,18 @@
 package dev.quorate.tests.adoption;
 
-import org.junit.jupiter.api.AfterEach;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.DataTarget;
-import dev.quorate.tests.restores.DataTargetContract;
-import dev.quorate.tests.servers.Fleet;
-import java.time.InstantSource;
 import dev.quorate.restore.node.NodeTarget;
 import dev.quorate.restore.node.Nodes;
-import org.jspecify.annotations.Nullable;
-import dev.quorate.app.ProgressListener;
 import dev.quorate.tests.hosts.SystemdEtcd;
+import dev.quorate.tests.restores.DataTargetContract;
+import dev.quorate.tests.servers.Fleet;
+
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+
+import java.time.InstantSource;
 
 /// Runs the contract on systemd units with a configuration file and a separate log directory.
 class SystemdTargetIT extends DataTargetContract {
@@ -31,6 +33,10 @@ class SystemdTargetIT extends DataTargetContract {
 
     @Override
     protected DataTarget open(Cluster cluster) throws Exception {
-        return new NodeTarget(Nodes.read(cluster, quorate.stateRoot()), OPTIONS, InstantSource.system(), ProgressListener.NONE);
+        return new NodeTarget(
+                Nodes.read(cluster, quorate.stateRoot()),
+                OPTIONS,
+                InstantSource.system(),
+                ProgressListener.NONE);
     }
 }

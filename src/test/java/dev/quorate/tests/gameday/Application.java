@@ -30,7 +30,7 @@ final class Application implements AutoCloseable {
 
     /// @param certificate the directory that `certs issue` wrote
     Application(Site site, Path certificate) {
-        endpoints = Site.HOSTS.stream().map(site::endpoint).toList();
+        endpoints = site.hosts().stream().map(site::endpoint).toList();
         tls =
                 ClientCredentials.mutualTls(
                         certificate.resolve("ca.pem"),

@@ -83,9 +83,12 @@ final class GameDay implements AutoCloseable {
                 "cluster",
                 "create",
                 "prod",
+                "--yes",
                 "-f",
                 Files.writeString(root.resolve("prod.yaml"), spec).toString());
-        issueCertificate();
+        if (!(site instanceof Site.Units)) {
+            issueCertificate();
+        }
         quorate.succeed("backup", "now", "-c", "prod");
         var signer = ClusterPki.open(cluster.directory().resolve("pki")).signer();
         knowledge.put("--trust FINGERPRINT", signer.verifyingKey().fingerprint());
@@ -312,7 +315,7 @@ final class GameDay implements AutoCloseable {
     }
 
     private void loseMembers(Disaster disaster) throws IOException, InterruptedException {
-        var hosts = new ArrayList<>(Site.HOSTS.stream().filter(site::hasData).toList());
+        var hosts = new ArrayList<>(site.hosts().stream().filter(site::hasData).toList());
         Collections.shuffle(hosts, random);
         var all = disaster.kind() == Kind.ALL_LOST;
         int majority = Math.min(hosts.size(), hosts.size() / 2 + 1);

@@ -2,6 +2,7 @@ package dev.quorate.tests.gameday;
 
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.hosts.SystemdEtcd;
 import dev.quorate.tests.servers.Fleet;
 
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +41,10 @@ class GameDayIT {
         return seeds("7,430");
     }
 
+    static LongStream unitSeeds() {
+        return seeds("7,9");
+    }
+
     private static LongStream seeds(String fixed) {
         return Stream.of(System.getProperty("gameday.seeds", fixed).split(","))
                 .map(range -> range.split("-"))
@@ -68,11 +73,21 @@ class GameDayIT {
         play(seed, new Site.Servers(Fleet.shared().reset()));
     }
 
+    @Tag("full")
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("unitSeeds")
+    void printedCommandsRecoverAdoptedSystemdUnits(long seed) throws Exception {
+        try (var etcd = SystemdEtcd.start(SystemdEtcd.Style.KUBESPRAY, Fleet.VERSION)) {
+            etcd.copyCertificate(root.resolve("client"));
+            play(seed, new Site.Units(etcd, root.resolve("client")));
+        }
+    }
+
     @SuppressWarnings("SystemOut")
     private void play(long seed, Site site) {
         // The members would otherwise outlive a test run that is interrupted.
         Runtime.getRuntime().addShutdownHook(new Thread(this::killMembers));
-        var scenario = Scenario.of(seed);
+        var scenario = site instanceof Site.Units ? Scenario.of(seed).adopted() : Scenario.of(seed);
         var manager = new Manager(quorate);
         try (var day = new GameDay(scenario, site, quorate, manager, root)) {
             System.out.printf("%s: %s%n", scenario, day.play());

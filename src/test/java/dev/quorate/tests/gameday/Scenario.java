@@ -173,6 +173,36 @@ record Scenario(
                 second);
     }
 
+    /// Returns this scenario without the steps and the repair of single members that are up to the
+    /// owner of an adopted cluster.
+    Scenario adopted() {
+        return new Scenario(
+                seed,
+                encrypted,
+                daemon,
+                history.stream().map(Scenario::adopted).toList(),
+                copiedAt,
+                adopted(first),
+                timing,
+                second.map(Scenario::adopted));
+    }
+
+    private static Step adopted(Step step) {
+        return switch (step) {
+            case LARGE_VALUES, BACKUP, RESTORE, UNDO -> step;
+            case COMPACT, DEFRAG, RESTART, CHANGE_SPEC -> Step.BACKUP;
+            case REPLACE, SCALE -> Step.RESTORE;
+            case UPGRADE, ROTATE_CA -> Step.UNDO;
+        };
+    }
+
+    private static Disaster adopted(Disaster disaster) {
+        return new Disaster(
+                disaster.kind() == Kind.MINORITY_LOST ? Kind.MAJORITY_LOST : disaster.kind(),
+                adopted(disaster.operation()),
+                disaster.whole());
+    }
+
     private static Disaster disaster(Kind kind, RandomGenerator random) {
         return new Disaster(kind, pick(random, INTERRUPTED), random.nextBoolean());
     }

@@ -4,6 +4,8 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Ports;
+import dev.quorate.tests.hosts.SystemdEtcd;
+import dev.quorate.tests.hosts.TestHosts;
 import dev.quorate.tests.servers.Fleet;
 
 import java.io.IOException;
@@ -13,12 +15,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// The five hosts of a game day, `h1` to `h5`.
+/// The hosts of a game day, `h1` to at most `h5`.
 sealed interface Site {
     List<Integer> HOSTS = IntStream.rangeClosed(1, 5).boxed().toList();
 
     /// Returns a spec with three members, to which more keys of `spec` can be appended.
     String spec();
+
+    default List<Integer> hosts() {
+        return HOSTS;
+    }
 
     Endpoint endpoint(int host);
 
@@ -115,6 +121,74 @@ sealed interface Site {
         @Override
         public boolean lose(int host) {
             fleet.host(host).kill();
+            return true;
+        }
+    }
+
+    /// An adopted cluster of three systemd units.
+    ///
+    /// @param client the directory with the client certificate
+    record Units(SystemdEtcd etcd, Path client) implements Site {
+        @Override
+        public String spec() {
+            var hosts = etcd.hosts();
+            return """
+            apiVersion: quorate.dev/v1
+            kind: EtcdCluster
+            metadata: {name: prod}
+            spec:
+              external:
+                endpoints: ["%1$s"]
+                tls: {caFile: %2$s/ca.pem, certFile: %2$s/cert.pem, keyFile: %2$s/key.pem}
+                systemd: {unit: etcd.service}
+              ssh: {user: %3$s, identityFile: %4$s, knownHosts: %5$s}
+              hosts: %6$s
+            """
+                    .formatted(
+                            etcd.url(hosts.host(1), 2379),
+                            client,
+                            TestHosts.USER,
+                            hosts.identityFile(),
+                            hosts.knownHosts(),
+                            hosts.all().stream()
+                                    .map(at ->
+                                            "{name: %s, address: %s}"
+                                                    .formatted(at.name(), at.address()))
+                                    .toList());
+        }
+
+        @Override
+        public List<Integer> hosts() {
+            return HOSTS.subList(0, etcd.nodes().size());
+        }
+
+        @Override
+        public Endpoint endpoint(int host) {
+            return new Endpoint(etcd.hosts().host(host).address(), 2379);
+        }
+
+        @Override
+        public boolean hasData(int host) {
+            return etcd.hosts()
+                            .host(host)
+                            .run("test -d %s/member".formatted(etcd.style().data))
+                            .exitCode()
+                    == 0;
+        }
+
+        @Override
+        public void wipe(int host, boolean whole) {
+            var node = etcd.hosts().host(host);
+            // A lost host stays off.
+            if (node.run("true").exitCode() == 0) {
+                etcd.wipe(node);
+                node.succeed(whole ? "rm -rf " + etcd.style().data : "true");
+            }
+        }
+
+        @Override
+        public boolean lose(int host) {
+            etcd.hosts().host(host).kill();
             return true;
         }
     }

@@ -1,23 +1,24 @@
 package dev.quorate.tests.hosts;
 
-import java.util.stream.Collectors;
-import dev.quorate.tests.fixture.CommandRun;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.io.DurableFiles;
-import java.time.Duration;
+import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
-import java.nio.file.Files;
+import dev.quorate.tests.fixture.Quorate;
+
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.nio.file.Path;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.backup.inspect.ShellText;
-import java.nio.charset.StandardCharsets;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-
-import static org.awaitility.Awaitility.await;
 
 /// Three [TestHosts] on which systemd runs etcd as common installers set it up.
 public final class SystemdEtcd implements AutoCloseable {
@@ -30,7 +31,8 @@ public final class SystemdEtcd implements AutoCloseable {
         DEBIAN("etcd.service", "/var/lib/etcd/default"),
         /// Root, `/etc/etcd.env` and client certificates.
         KUBESPRAY("etcd.service", "/var/lib/etcd"),
-        /// An instance of a template, with `--config-file`, a relative data directory and a separate log.
+        /// An instance of a template, with `--config-file`, a relative data directory and a
+        /// separate log.
         YAML("store@main.service", "/var/lib/store/main");
 
         public final String unit;
@@ -53,13 +55,19 @@ public final class SystemdEtcd implements AutoCloseable {
     /// Skips the test if this machine cannot run hosts.
     ///
     /// @param version ignored for Debian's package
-    public static SystemdEtcd start(Style style, String version) throws IOException, InterruptedException {
+    public static SystemdEtcd start(Style style, String version)
+            throws IOException, InterruptedException {
         var binaries = EtcdTestBinaries.of(version).directory();
         var etcd = new SystemdEtcd(TestHosts.start(3), style);
         try {
             var certificates = style == Style.KUBESPRAY ? etcd.certificates() : "";
-            etcd.nodes().parallelStream().forEach(node -> etcd.install(node, binaries, certificates));
-            etcd.nodes().forEach(node -> node.succeed("systemctl daemon-reload; systemctl -q enable --now --no-block " + style.unit));
+            etcd.nodes().parallelStream()
+                    .forEach(node -> etcd.install(node, binaries, certificates));
+            etcd.nodes()
+                    .forEach(node ->
+                            node.succeed(
+                                    "systemctl daemon-reload; systemctl -q enable --now --no-block "
+                                            + style.unit));
             etcd.nodes().forEach(etcd::awaitHealthy);
             return etcd;
         } catch (RuntimeException | Error e) {
@@ -70,17 +78,20 @@ public final class SystemdEtcd implements AutoCloseable {
 
     /// Returns a tar archive in Base64.
     private String certificates() {
-        var names = nodes().stream().map(node -> ",IP:" + node.address()).collect(Collectors.joining());
-        return hosts.host(1).succeed(
-                """
-                set -e; cd "$(mktemp -d)"; new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30'
-                $new -subj /CN=etcd-ca -keyout ca-key.pem -out ca.pem
-                for name in {member,admin}-h{1,2,3}; do
-                    $new -subj /CN=$name -CA ca.pem -CAkey ca-key.pem -keyout $name-key.pem -out $name.pem \\
-                        -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1%s
-                done
-                tar -cz *.pem | base64 -w 0
-                """.formatted(names));
+        var names =
+                nodes().stream().map(node -> ",IP:" + node.address()).collect(Collectors.joining());
+        return hosts.host(1)
+                .succeed(
+                        """
+                        set -e; cd "$(mktemp -d)"; new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30'
+                        $new -subj /CN=etcd-ca -keyout ca-key.pem -out ca.pem
+                        for name in {member,admin}-h{1,2,3}; do
+                            $new -subj /CN=$name -CA ca.pem -CAkey ca-key.pem -keyout $name-key.pem -out $name.pem \\
+                                -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1%s
+                        done
+                        tar -cz *.pem | base64 -w 0
+                        """
+                                .formatted(names));
     }
 
     private void install(TestHost node, Path binaries, String certificates) {
@@ -90,7 +101,11 @@ public final class SystemdEtcd implements AutoCloseable {
         flags.put("advertise-client-urls", url(node, 2379));
         flags.put("listen-peer-urls", url(node, 2380));
         flags.put("initial-advertise-peer-urls", url(node, 2380));
-        flags.put("initial-cluster", nodes().stream().map(each -> each.name() + "=" + url(each, 2380)).collect(Collectors.joining(",")));
+        flags.put(
+                "initial-cluster",
+                nodes().stream()
+                        .map(each -> each.name() + "=" + url(each, 2380))
+                        .collect(Collectors.joining(",")));
         flags.put("initial-cluster-token", TOKEN);
         flags.put("initial-cluster-state", "new");
         if (style == Style.DEBIAN) {
@@ -101,10 +116,19 @@ public final class SystemdEtcd implements AutoCloseable {
             append(node, "/etc/default/etcd", variables(flags, "\""));
             return;
         }
-        Stream.of("etcd", "etcdctl").forEach(name -> node.upload(binaries.resolve(name), "/usr/local/bin/" + name));
-        var service = "[Install]\nWantedBy=multi-user.target\n[Service]\nType=notify\nRestart=always\nRestartSec=10s\n";
+        Stream.of("etcd", "etcdctl")
+                .forEach(name -> node.upload(binaries.resolve(name), "/usr/local/bin/" + name));
+        var service =
+                "[Install]\n"
+                        + "WantedBy=multi-user.target\n"
+                        + "[Service]\n"
+                        + "Type=notify\n"
+                        + "Restart=always\n"
+                        + "RestartSec=10s\n";
         if (style == Style.KUBESPRAY) {
-            node.succeed("mkdir -p %1$s; echo %2$s | base64 -d | tar -xz -C %1$s".formatted(SSL, certificates));
+            node.succeed(
+                    "mkdir -p %1$s; echo %2$s | base64 -d | tar -xz -C %1$s"
+                            .formatted(SSL, certificates));
             flags.put("data-dir", style.data);
             for (var side : List.of("", "peer-")) {
                 flags.put(side + "trusted-ca-file", SSL + "/ca.pem");
@@ -113,29 +137,54 @@ public final class SystemdEtcd implements AutoCloseable {
                 flags.put(side + "client-cert-auth", "true");
             }
             append(node, "/etc/etcd.env", variables(flags, ""));
-            append(node, "/etc/systemd/system/etcd.service", service + "User=root\nEnvironmentFile=/etc/etcd.env\nExecStart=/usr/local/bin/etcd");
+            append(
+                    node,
+                    "/etc/systemd/system/etcd.service",
+                    service
+                            + "User=root\n"
+                            + "EnvironmentFile=/etc/etcd.env\n"
+                            + "ExecStart=/usr/local/bin/etcd");
         } else {
             flags.put("data-dir", "main");
             flags.put("wal-dir", "/srv/log/wal");
             node.succeed("useradd -r store; install -d -o store /var/lib/store /srv/log");
-            append(node, "/etc/main.yaml", flags.entrySet().stream().map(flag -> flag.getKey() + ": " + flag.getValue()).collect(Collectors.joining("\n")));
-            append(node, "/etc/systemd/system/store@.service",
-                    service + "User=store\nWorkingDirectory=/var/lib/store\nExecStart=/usr/local/bin/etcd --config-file /etc/%i.yaml");
+            append(
+                    node,
+                    "/etc/main.yaml",
+                    flags.entrySet().stream()
+                            .map(flag -> flag.getKey() + ": " + flag.getValue())
+                            .collect(Collectors.joining("\n")));
+            append(
+                    node,
+                    "/etc/systemd/system/store@.service",
+                    service
+                            + "User=store\n"
+                            + "WorkingDirectory=/var/lib/store\n"
+                            + "ExecStart=/usr/local/bin/etcd --config-file /etc/%i.yaml");
         }
     }
 
     private static String variables(Map<String, String> flags, String quote) {
         return flags.entrySet().stream()
-                .map(flag -> "ETCD_" + flag.getKey().toUpperCase(Locale.ROOT).replace('-', '_') + "=" + quote + flag.getValue() + quote)
+                .map(flag ->
+                        "ETCD_"
+                                + flag.getKey().toUpperCase(Locale.ROOT).replace('-', '_')
+                                + "="
+                                + quote
+                                + flag.getValue()
+                                + quote)
                 .collect(Collectors.joining("\n"));
     }
 
     public static void append(TestHost node, String file, String text) {
-        node.succeed("install -d \"$(dirname %2$s)\"; echo %1$s >>%2$s".formatted(ShellText.quoted(text), file));
+        node.succeed(
+                "install -d \"$(dirname %2$s)\"; echo %1$s >>%2$s"
+                        .formatted(ShellText.quoted(text), file));
     }
 
     public String url(TestHost node, int port) {
-        return "%s://%s:%d".formatted(style == Style.KUBESPRAY ? "https" : "http", node.address(), port);
+        return "%s://%s:%d"
+                .formatted(style == Style.KUBESPRAY ? "https" : "http", node.address(), port);
     }
 
     public Style style() {
@@ -152,33 +201,55 @@ public final class SystemdEtcd implements AutoCloseable {
 
     /// Returns the command that runs etcdctl on a node against its member.
     public String etcdctl(TestHost node) {
-        var tls = " --cacert %1$s/ca.pem --cert %1$s/admin-h1.pem --key %1$s/admin-h1-key.pem".formatted(SSL);
-        return "etcdctl --endpoints " + url(node, 2379) + (style == Style.KUBESPRAY ? tls : "") + " ";
+        var tls =
+                " --cacert %1$s/ca.pem --cert %1$s/admin-h1.pem --key %1$s/admin-h1-key.pem"
+                        .formatted(SSL);
+        return "etcdctl --endpoints "
+                + url(node, 2379)
+                + (style == Style.KUBESPRAY ? tls : "")
+                + " ";
     }
 
     public void awaitHealthy(TestHost node) {
-        await("etcd on " + node.name()).atMost(Duration.ofMinutes(2)).until(() -> node.run(etcdctl(node) + "get health").exitCode() == 0);
+        await("etcd on " + node.name())
+                .atMost(Duration.ofMinutes(2))
+                .until(() -> node.run(etcdctl(node) + "get health").exitCode() == 0);
     }
 
     /// Writes `ca.pem`, `cert.pem` and `key.pem` of a client.
     public void copyCertificate(Path directory) throws IOException {
         Files.createDirectories(directory);
         for (var file : Map.of("ca", "ca", "cert", "admin-h1", "key", "admin-h1-key").entrySet()) {
-            DurableFiles.replaceWithoutSync(directory.resolve(file.getKey() + ".pem"),
-                    (hosts.host(1).succeed("cat %s/%s.pem".formatted(SSL, file.getValue())) + "\n").getBytes(StandardCharsets.UTF_8));
+            DurableFiles.replaceWithoutSync(
+                    directory.resolve(file.getKey() + ".pem"),
+                    (hosts.host(1).succeed("cat %s/%s.pem".formatted(SSL, file.getValue())) + "\n")
+                            .getBytes(StandardCharsets.UTF_8));
         }
     }
 
     /// Stops a member and deletes its data.
     public void wipe(TestHost node) {
-        node.succeed("systemctl kill -s KILL %1$s; systemctl stop %1$s; rm -rf %2$s/member /srv/log/wal".formatted(style.unit, style.data));
+        node.succeed(
+                "systemctl kill -s KILL %1$s; systemctl stop %1$s; rm -rf %2$s/member /srv/log/wal"
+                        .formatted(style.unit, style.data));
     }
 
     /// Adopts the cluster as `prod` through discovery over SSH.
     public CommandRun adopt(Quorate quorate) {
-        var targets = nodes().stream().map(node -> TestHosts.USER + "@" + node.address()).collect(Collectors.joining(","));
+        var targets =
+                nodes().stream()
+                        .map(node -> TestHosts.USER + "@" + node.address())
+                        .collect(Collectors.joining(","));
         quorate.succeed("host", "trust", "--yes", "--ssh", targets);
-        return quorate.succeed("cluster", "adopt", "prod", "--yes", "--ssh", targets, "--ssh-key", hosts.identityFile().toString());
+        return quorate.succeed(
+                "cluster",
+                "adopt",
+                "prod",
+                "--yes",
+                "--ssh",
+                targets,
+                "--ssh-key",
+                hosts.identityFile().toString());
     }
 
     @Override

@@ -92,8 +92,8 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             names = "--installation",
             paramLabel = "KIND",
             description =
-                    "kubeadm, kubespray, k3s, rke2, debian or other. Selects the restore procedure"
-                            + " in the runbook (default: as discovered, or other).")
+                    "kubeadm, kubespray, k3s, rke2, debian, systemd or other. Selects how the"
+                            + " cluster is restored (default: as discovered, or other).")
     private @Nullable String installation;
 
     @Override

@@ -115,6 +115,7 @@ record EtcdUnit(Map<String, List<String>> properties) {
         for (var file : all("Variables")) {
             var text =
                     ExternalNode.decoded(file)
+                            .replace("\r", "")
                             .replaceAll("(?m)^[ \\t]*[#;].*", "")
                             .replaceAll("\\\\\\R", "");
             ASSIGNMENT

@@ -1,0 +1,99 @@
+package dev.quorate.tests.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.hosts.KubeadmCluster;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.time.Duration;
+
+/// Recovers the quorum of a kubeadm cluster with two nodes, and follows the printed commands.
+@Tag("full")
+class KubeadmRecoveryIT {
+    private static final Duration DEADLINE = Duration.ofMinutes(15);
+    private static final String RECOVER = "dr recover-quorum -c prod --confirm prod";
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+
+    @Test
+    void continuesWithoutALostNodeAndAddsItBack() throws Exception {
+        try (var kubernetes = KubeadmCluster.start(2)) {
+            var first = kubernetes.hosts().host(1);
+            var second = kubernetes.hosts().host(2);
+            KubeadmRestoreIT.adopt(quorate, kubernetes.hosts());
+            kubernetes.kubectl(first, "create", "configmap", "in-no-backup");
+            second.kill();
+
+            run(RECOVER).expectRefusal(15, "h2", "--override unreachable-hosts");
+            var recovered = run(RECOVER + " --override unreachable-hosts --reason lost").expect(0);
+
+            assertThat(kubernetes.kubectl(first, "get", "configmaps")).contains("in-no-backup");
+            first.succeed(printed(recovered, "delete node"));
+            assertThat(first.succeed(printed(recovered, "kubeadm token")))
+                    .contains("kubeadm join", "--control-plane --certificate-key");
+            second.wipe();
+            kubernetes.join(second);
+            assertThat(run("cluster status prod").out()).contains("2/2 healthy");
+        }
+    }
+
+    @Test
+    void recoversFromASurvivorAfterTheFirstNodeHasBootstrappedAnEmptyCluster() throws Exception {
+        try (var kubernetes = KubeadmCluster.start(2)) {
+            var first = kubernetes.hosts().host(1);
+            KubeadmRestoreIT.adopt(quorate, kubernetes.hosts());
+            kubernetes.kubectl(first, "create", "configmap", "in-no-backup");
+            // The nodes now are those of kubeadm's external etcd.
+            for (var node : kubernetes.hosts().all()) {
+                node.succeed(
+                        "mv /etc/kubernetes/manifests/kube-*.yaml /etc/kubernetes/; systemctl"
+                                + " restart kubelet; kill -9 $(pidof kube-apiserver kube-scheduler"
+                                + " kube-controller-manager)");
+            }
+            first.succeed(
+                    "systemctl stop kubelet; kill -9 $(pidof etcd); rm -rf /var/lib/etcd/member;"
+                            + " systemctl start kubelet");
+            await().atMost(DEADLINE)
+                    .until(() -> run("cluster status prod").out().contains("1/1 healthy"));
+
+            run(RECOVER).expectRefusal(6, "--from MEMBER");
+            var recovered = run(RECOVER + " --from h2").expect(0);
+
+            assertThat(recovered.err())
+                    .contains(
+                            "Stop the Kubernetes API servers first",
+                            "Writes that never reached h2 are lost");
+            first.succeed(printed(recovered, "systemctl restart kubelet"));
+            await().atMost(DEADLINE)
+                    .until(() ->
+                            first.run(
+                                                    "kubectl --kubeconfig"
+                                                            + " /etc/kubernetes/admin.conf get"
+                                                            + " configmap in-no-backup")
+                                            .exitCode()
+                                    == 0);
+        }
+    }
+
+    private static String printed(CommandRun run, String part) {
+        return run.err()
+                .lines()
+                .filter(line -> line.contains(part))
+                .findFirst()
+                .orElseThrow()
+                .replace("next:", "");
+    }
+
+    private CommandRun run(String command) throws IOException, InterruptedException {
+        var run = quorate.start(command.split(" ")).await(DEADLINE);
+        System.out.printf("$ quorate %s%n%s%s%n", command, run.err(), run.out());
+        return run;
+    }
+}
