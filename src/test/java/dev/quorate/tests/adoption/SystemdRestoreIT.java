@@ -163,8 +163,7 @@ class SystemdRestoreIT {
 
         for (var change :
                 Map.of(
-                                "ETCD_DATA_DIR=/var/lib/other",
-                                        "is running with another --data-dir",
+                                "ETCD_DATA_DIR=/var/lib/other", "not where its settings say",
                                 "ETCD_FORCE_NEW_CLUSTER=true", "has --force-new-cluster",
                                 "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://h3:2380",
                                         "but its member has")
@@ -176,9 +175,19 @@ class SystemdRestoreIT {
 
         last.succeed("echo Nice=1 >>/etc/systemd/system/etcd.service");
         run(LATEST).expectRefusal(6, "sudo systemctl daemon-reload");
-        last.succeed("systemctl daemon-reload; systemctl stop ssh; pkill sshd || true");
+        last.succeed("systemctl daemon-reload; iptables -I INPUT -p tcp --dport 22 -j DROP");
         run(LATEST + OVERRIDE).expectRefusal(15, "h3", "etcd still responds there");
-        last.succeed("systemctl start ssh");
+        last.succeed("iptables -F");
+
+        // Without access, a healthy cluster looks as if it had no quorum.
+        var ca = quorate.stateRoot().resolve("clusters/prod/etcd-ca.crt");
+        assertThat(ca).exists();
+        Files.writeString(
+                ca,
+                last.succeed(
+                        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=other -keyout"
+                                + " /dev/null"));
+        run(RECOVER).expectRefusal(6, "cannot tell whether");
 
         assertThat(node(1).succeed("pidof etcd")).isEqualTo(processes);
         assertThat(node(1).succeed("ls /var/lib/etcd")).isEqualTo("member");

@@ -13,7 +13,9 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
 import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.ExternalNode.Layout;
 import dev.quorate.manager.observe.EndpointView;
+import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.DataReplacement;
@@ -106,8 +108,7 @@ public final class NodeTarget implements DataTarget {
                 api
                         ? "The Kubernetes API is unavailable for a minute or two. The kubelet on"
                                 + " each control plane node is restarted; workloads keep running."
-                        : "Quorate stops and starts only etcd. Its clients must reconnect, and"
-                                + " watchers must relist.");
+                        : "Quorate stops and starts only etcd, not its clients.");
         new OwnerCommands(nodes).stopApi().ifPresent(notes::add);
         if (view.membership().isEmpty()
                 && cluster.record().state() != ClusterRecord.State.RESTORING) {
@@ -277,20 +278,30 @@ public final class NodeTarget implements DataTarget {
         var spec = cluster.spec();
         var external = spec.external().orElseThrow();
         var placed = request.placements().stream().map(Intent.Placement::host).toList();
-        var left = external.hosts().stream().filter(host -> !placed.contains(host.name())).toList();
+        var members =
+                view.members().stream()
+                        .flatMap(member -> member.member().peerUrls().stream())
+                        .flatMap(url -> nodes.hostAt(url).stream())
+                        .toList();
+        var left =
+                external.hosts().stream()
+                        .filter(host ->
+                                !placed.contains(host.name()) && !members.contains(host.name()))
+                        .toList();
         var commands = new OwnerCommands(nodes).afterRestore(left, placed);
         var responding =
                 view.endpoints().stream()
                         .filter(at -> at.answered().isPresent())
                         .map(EndpointView::url)
                         .toList();
-        if (!left.isEmpty() && !responding.isEmpty()) {
+        if (!(left.isEmpty() && nodes.vanished().isEmpty()) && !responding.isEmpty()) {
             var kept = external.hosts().stream().filter(host -> !left.contains(host)).toList();
             cluster.write(
                     new AdoptedSpec(
                             spec.name(),
                             external.withHosts(kept).withEndpoints(responding),
                             spec.policies()));
+            cluster.state().write(KnownMembers.NONE);
         }
         return commands;
     }

@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
@@ -218,15 +219,13 @@ public record Nodes(
                 omitted.put(host.orElse(member.name()), refusal);
             }
         }
-        for (var former : cluster.knownMembers().former()) {
-            if (hostAt(former.endpoint()).isEmpty()) {
-                omitted.put(
-                        former.endpoint(),
-                        wrongHosts(
-                                cluster,
-                                "no host in the spec runs the member at %s, which vanished from the member list and may still have its data"
-                                        .formatted(former.endpoint())));
-            }
+        for (var endpoint : vanished()) {
+            omitted.put(
+                    endpoint,
+                    wrongHosts(
+                            cluster,
+                            "no host in the spec runs the member at %s, which vanished from the member list and may still have its data"
+                                    .formatted(endpoint)));
         }
         if (!omitted.isEmpty() && !options.skipUnreachable()) {
             var first = omitted.firstEntry().getValue();
@@ -240,7 +239,15 @@ public record Nodes(
         return List.copyOf(omitted.keySet());
     }
 
-    private Optional<String> hostAt(String url) {
+    /// Returns the endpoints of vanished members that are on none of the hosts.
+    List<String> vanished() throws IOException {
+        return cluster.knownMembers().former().stream()
+                .map(KnownMembers.Former::endpoint)
+                .filter(url -> hostAt(url).isEmpty())
+                .toList();
+    }
+
+    Optional<String> hostAt(String url) {
         var address = String.valueOf(URI.create(url).getHost());
         return usable.stream()
                 .filter(node -> node.member().peerUrl().contains("//" + address + ":"))
@@ -302,15 +309,14 @@ public record Nodes(
     /// are all members, and the cluster still has IDs from that token.
     Optional<String> ownersToken(List<EtcdNode> restored) throws IOException {
         var known = cluster.knownMembers();
+        var complete = restored.size() == hosts.size() && vanished().isEmpty();
         var urls = restored.stream().map(node -> node.member().peerUrl()).toList();
         var tokens = restored.stream().map(node -> node.member().token()).distinct().toList();
         var ids = known.members().stream().map(member -> MemberId.parse(member.id())).toList();
         return tokens.getFirst()
                 .filter(_ ->
                         tokens.size() == 1
-                                && restored.size() == hosts.size()
-                                && known.former().stream()
-                                        .allMatch(former -> hostAt(former.endpoint()).isPresent())
+                                && complete
                                 && known.members().stream()
                                         .allMatch(member -> urls.containsAll(member.peerUrls())))
                 .filter(token ->

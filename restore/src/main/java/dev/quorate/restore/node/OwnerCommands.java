@@ -1,5 +1,6 @@
 package dev.quorate.restore.node;
 
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
@@ -86,9 +87,15 @@ record OwnerCommands(Nodes nodes) {
                                     nodes.usable().getFirst().shell().host().ssh().stream(),
                                     targets.stream())
                             .toList();
+            var key =
+                    all.stream()
+                            .flatMap(target -> target.identityFile().stream())
+                            .findFirst()
+                            .map(file -> " --ssh-key " + ShellText.quoted(file.toString()))
+                            .orElse("");
             commands.add(
                     "quorate cluster adopt %s %s  # when they have joined, adds them to the spec again"
-                            .formatted(name, SshTarget.option(all)));
+                            .formatted(name, SshTarget.option(all) + key));
         }
         return commands;
     }

@@ -49,8 +49,6 @@ record EtcdUnit(Map<String, List<String>> properties) {
                     "BoundBy",
                     "TriggeredBy");
 
-    private static final List<String> USED = List.of("name", "data-dir", "wal-dir", "config-file");
-
     static EtcdUnit parse(String output) {
         return new EtcdUnit(
                 output.lines()
@@ -136,22 +134,8 @@ record EtcdUnit(Map<String, List<String>> properties) {
                                 Matcher.quoteReplacement(
                                         variables.getOrDefault(
                                                 found.group(found.group(1) == null ? 2 : 1), "")));
-        var settings =
-                ServerSettings.of(
-                        variables.entrySet().stream().map(Object::toString).toList(),
-                        words(arguments));
-        if (!all("Arguments").isEmpty()) {
-            var running = ServerSettings.of(strings("Environ"), strings("Arguments"));
-            USED.forEach(flag ->
-                    require(
-                            running.get(flag).equals(settings.get(flag)),
-                            "is running with another --%s than its files have".formatted(flag)));
-        }
-        return settings;
-    }
-
-    private List<String> strings(String property) {
-        return List.of(ExternalNode.decoded(get(property)).split("\0", -1));
+        return ServerSettings.of(
+                variables.entrySet().stream().map(Object::toString).toList(), words(arguments));
     }
 
     private static List<String> words(String text) {

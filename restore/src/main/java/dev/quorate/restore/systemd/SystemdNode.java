@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.external.EtcdNode;
@@ -64,10 +65,12 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
                                         new IllegalArgumentException(
                                                 "has a --config-file that is not valid YAML"));
             }
-            return new SystemdNode(
-                    shell.with(unit.layout(settings)),
-                    EtcdUnit.member(settings, version.orElseThrow()),
-                    name);
+            var located = shell.with(unit.layout(settings));
+            var other = located.call("inspect " + name, "other_files", name);
+            EtcdUnit.require(
+                    other.isEmpty(),
+                    "is running on %s, which is not where its settings say".formatted(other));
+            return new SystemdNode(located, EtcdUnit.member(settings, version.orElseThrow()), name);
         } catch (IllegalArgumentException unusable) {
             throw refusal(shell, name, "it " + unusable.getMessage());
         }

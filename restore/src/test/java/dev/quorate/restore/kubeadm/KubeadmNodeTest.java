@@ -155,7 +155,7 @@ class KubeadmNodeTest {
         files.put(DIRECTORY + "kube-vip.yaml", pod("kube-vip"));
         files.put(DIRECTORY + "etcd.txt", "{ not YAML");
 
-        assertThat(check().member()).isEqualTo("cp1");
+        assertThat(check().member().name()).isEqualTo("cp1");
     }
 
     @Test

@@ -247,14 +247,26 @@ record InPlaceCluster(
                 .as(Failure.REFUSED);
     }
 
-    /// Returns whether most members have vanished from an external cluster. A node that lost its
-    /// data may then have bootstrapped an empty cluster, whose quorum means nothing.
+    /// Returns whether half of the nodes or more have vanished from an external cluster. A node
+    /// that lost its data may then have bootstrapped an empty cluster, whose quorum means nothing.
     boolean lostMembers() throws IOException {
-        return !handle.knownMembers().former().isEmpty();
+        int members = handle.knownMembers().members().size();
+        return members > 0 && 2 * members <= stored.accessibleHosts().size();
     }
 
     /// @param from the source that the operator has named
     void requireNoQuorum(ClusterView view, Optional<String> from) throws IOException {
+        var denied =
+                view.probes().values().stream()
+                        .flatMap(probe -> probe.refusal().stream())
+                        .findFirst();
+        if (handle.isExternal() && view.answers().isEmpty() && denied.isPresent()) {
+            throw ErrorCode.QUORUM_UNCONFIRMED.error(
+                    "cannot tell whether cluster \"%s\" has quorum: %s"
+                            .formatted(handle.name(), denied.get().reason()),
+                    "quorate cluster status -c %s  # shows how to repair the access"
+                            .formatted(handle.name()));
+        }
         if (QuorumStarter.hasQuorum(view)
                 && !(lostMembers()
                         && from.filter(name -> !name.equals(RecoverySource.BACKUP)).isPresent())) {

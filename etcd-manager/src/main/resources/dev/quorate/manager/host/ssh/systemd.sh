@@ -9,7 +9,7 @@ property() {
     systemctl show -p "$2" --value "$1"
 }
 
-# describe UNIT. Prints the unit's properties, followed by the environment files and the running process in Base64.
+# describe UNIT. Prints the unit's properties, followed by its environment files in Base64.
 describe() {
     systemctl show "$1" -p Id,LoadState,ExecStart,Environment,EnvironmentFiles,PassEnvironment,UnsetEnvironment \
         -p User,Group,DynamicUser,WorkingDirectory,RootDirectory,RootImage,BindPaths,BoundBy,TriggeredBy
@@ -27,18 +27,21 @@ describe() {
             done
         )
     done
-    # A process that systemd is still starting has neither etcd's arguments nor its variables.
-    proc=/proc/$(property "$1" MainPID)
-    if [ "$(property "$1" SubState)" = running ] && [ "$(cut -c 1 "$proc/comm" 2>/dev/null)" != '(' ] &&
-        arguments=$(base64 -w 0 "$proc/cmdline" 2>/dev/null) && [ -n "$arguments" ]; then
-        printf 'Arguments=%s\nEnviron=%s\n' "$arguments" "$(grep -z ^ETCD_ "$proc/environ" | base64 -w 0)"
-    fi
+}
+
+# other_files UNIT. Prints a database or log that the running etcd has open outside the expected directories.
+other_files() {
+    find "/proc/$(property "$1" MainPID)/fd" \( -lname '*/member/snap/db' -o -lname '*.wal' \) -printf '%l\n' 2>/dev/null |
+        while read -r file; do
+            [ "${file%/*}" -ef "$data/member/snap" ] || [ "${file%/*}" -ef "${wal:-$data/member/wal}" ] || echo "$file"
+        done | head -n 1
 }
 
 # version PROGRAM USER. Prints nothing for a script, which could start anything.
 version() {
     [ -x "$1" ] || fail "$1 is not an executable file"
-    [ "$(head -c 4 "$1" | tail -c 3)" != ELF ] || setpriv --reuid "$(id -u "$2")" "$1" --version
+    [ "$(head -c 4 "$1" | tail -c 3)" != ELF ] ||
+        setpriv --reuid "$(id -u "$2")" --regid "$(id -g "$2")" --clear-groups "$1" --version
 }
 
 active() {
@@ -57,7 +60,7 @@ running() {
 stop_etcd() {
     lock
     file=$(block "$1")
-    install -d "${file%/*}"
+    [ -d "${file%/*}" ] || install -d "${file%/*}"
     cat >"$file.partial" <<EOF
 # Quorate is replacing the data of this member, and removes this file afterward. To see how to resume the restore, run
 # "quorate cluster status". Starting etcd now could mix old and restored members.
@@ -83,8 +86,7 @@ start_etcd() {
     restart "$1"
 }
 
-# restart UNIT. Starts a stopped member that has its data; without it, etcd could bootstrap an empty cluster. etcd
-# reports that it is ready only once there is a quorum, so this does not wait.
+# restart UNIT. etcd reports that it is ready only once there is a quorum, so this does not wait.
 restart() {
     systemctl reset-failed "$1" 2>/dev/null || true
     systemctl start --no-block "$1" 8>&-
