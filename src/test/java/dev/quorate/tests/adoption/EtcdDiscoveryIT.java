@@ -473,6 +473,19 @@ class EtcdDiscoveryIT {
     }
 
     @Test
+    void recordsTheUnitOnlyOfAServicesMainProcess() throws Exception {
+        process(812, "SYSTEMD_EXEC_PID=812", "/opt/etcd --name a");
+        write("/proc/812/status", "Name:\tetcd\nPPid:\t1\nUid:\t0\t0\t0\t0\n");
+        write("/proc/812/cgroup", "0::/system.slice/system-store.slice/store@main.service\n");
+        assertThat(discover().spec().installation()).isEqualTo(Installation.SYSTEMD);
+        assertThat(discover().spec().unit()).contains("store@main.service");
+
+        write("/proc/812/environ", "SYSTEMD_EXEC_PID=81");
+        assertThat(discover().spec().installation()).isEqualTo(Installation.OTHER);
+        assertThat(discover().spec().unit()).isEmpty();
+    }
+
+    @Test
     void refusesIfNothingIsFound() {
         var error = catchThrowableOfType(OperatorException.class, this::discover);
         assertThat(error.code()).isEqualTo(ErrorCode.DISCOVERY_FAILED);

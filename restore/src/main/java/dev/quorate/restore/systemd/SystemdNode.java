@@ -5,7 +5,6 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.host.ssh.ExternalNode;
-import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.external.EtcdNode;

@@ -3,6 +3,7 @@ package dev.quorate.app.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
 
 import java.io.IOException;
 import java.net.URI;
@@ -40,8 +41,8 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                         .collect(Collectors.joining(","));
         var refusal =
                 refusal(
-                        "cannot restore cluster \"%s\" in place: it is external, and its spec lists no hosts"
-                                .formatted(name),
+                        "cannot restore cluster \"%s\" in place: it is external (%s), and its spec lists no hosts"
+                                .formatted(name, external.installation().label()),
                         """
                         quorate cluster adopt %1$s --ssh %2$s  # adds the hosts while etcd responds; USER@HOST selects another login
                         quorate cluster apply -c %1$s -f FILE  # if etcd is down: FILE is a copy of %3$s with spec.hosts
@@ -53,7 +54,14 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                                                 ? external.endpoints().getFirst().getHost()
                                                 : nodes,
                                         cluster.state().specFile()));
-        return Optional.of(new ManualRestore(List.of(), refusal));
+        var procedure =
+                external.installation() == Installation.KUBEADM
+                        ? List.<String>of()
+                        : after(refusal, cluster, restoreCommand, now).procedure();
+        return Optional.of(
+                new ManualRestore(
+                        procedure,
+                        procedure.isEmpty() ? refusal : refusal.with("procedure", procedure)));
     }
 
     /// Adds the procedure to the refusal of an installation.
