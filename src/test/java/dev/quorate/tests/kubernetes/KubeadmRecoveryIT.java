@@ -36,6 +36,8 @@ class KubeadmRecoveryIT {
 
             assertThat(kubernetes.kubectl(first, "get", "configmaps")).contains("in-no-backup");
             first.succeed(printed(recovered, "delete node"));
+            // kubeadm looks for the interface with the default route.
+            first.succeed("ip route add default via " + first.address());
             assertThat(first.succeed(printed(recovered, "kubeadm token")))
                     .contains("kubeadm join", "--control-plane --certificate-key");
             second.wipe();
