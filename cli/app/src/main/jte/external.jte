@@ -33,7 +33,10 @@ To roll back the whole cluster in place, follow the next section with `--to-revi
 
 If a majority of the members still have their data, start them instead: that loses nothing. Otherwise, restore all members from one snapshot file. Run the commands as root.
 
-You need Quorate ${book.facts().toolVersion()} or later, and ${book.needed()}. The commands also work on a machine that has never adopted this cluster. Quorate does not back up ${owner.alsoNeeded()}; keep a copy elsewhere.
+You need Quorate ${book.facts().toolVersion()} or later, and ${book.needed()}. The commands also work on a machine that has never adopted this cluster.
+@if(!book.savesFiles())
+Quorate does not back up ${owner.alsoNeeded()}; keep a copy elsewhere.
+@endif
 
 Check the restore point. If etcd has restarted with an empty data directory, the latest point is that empty cluster, and the plan names the `--to-revision` to use instead of `--latest`:
 
@@ -67,6 +70,17 @@ rm ${SNAPSHOT}
 
 @template.localStoreWarning(book)
 
+@if(book.savesFiles())
+## Control plane nodes are lost
+
+Install new nodes with the same addresses and hostnames, SSH, a container runtime, the kubelet and the images. If the manager is lost too, recover it first, as shown below. Then accept each new host key, and restore the files and the data. `ESCROW_IDENTITY` is the identity file of an escrow recipient:
+
+```sh
+quorate host trust -c ${name} --replace HOST
+quorate restore run --latest --in-place -c ${name}${book.readOptions()} --identity ESCROW_IDENTITY
+```
+
+@endif
 ## The manager is lost
 
 @template.recoverState(book)

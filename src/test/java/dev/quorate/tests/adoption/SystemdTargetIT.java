@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 
 import java.time.InstantSource;
+import java.util.Optional;
 
 /// Runs the contract on systemd units with a configuration file and a separate log directory.
 class SystemdTargetIT extends DataTargetContract {
@@ -34,7 +35,7 @@ class SystemdTargetIT extends DataTargetContract {
     @Override
     protected DataTarget open(Cluster cluster) throws Exception {
         return new NodeTarget(
-                Nodes.read(cluster, quorate.stateRoot()),
+                Nodes.read(cluster, quorate.stateRoot(), Optional.empty()),
                 OPTIONS,
                 InstantSource.system(),
                 ProgressListener.NONE);

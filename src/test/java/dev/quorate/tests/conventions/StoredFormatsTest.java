@@ -28,6 +28,7 @@ class StoredFormatsTest {
             List.of(
                     "app.activity.BackupResults",
                     "app.activity.PrefixWrites",
+                    "app.backup.ControlPlaneBackup$LastCheck",
                     "app.inventory.StoreListing",
                     "app.access.Credentials$Credential",
                     "app.access.DashboardAddress",

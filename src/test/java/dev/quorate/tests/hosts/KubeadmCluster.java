@@ -78,6 +78,14 @@ public final class KubeadmCluster implements AutoCloseable {
         script.succeed("join", node.name(), "h1");
     }
 
+    /// Replaces a host with one that has only a container runtime, the kubelet and the images, and
+    /// a new host key. Unlike the original nodes, it has a CNI configuration and can become Ready.
+    /// kubeadm and kubectl are in `/opt/tools`.
+    public void reinstall(TestHost node) {
+        node.wipe();
+        script.succeed("bare", node.name());
+    }
+
     /// Replaces the encryption key on all hosts as the Kubernetes documentation describes, and
     /// returns the name of the new key. Afterward, the nodes no longer have the old key.
     public String rotateEncryptionKey() {

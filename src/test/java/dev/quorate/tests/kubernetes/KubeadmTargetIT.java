@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
+import java.util.Optional;
 
 /// Runs the contract on a kubeadm control plane.
 @Tag("full")
@@ -40,7 +41,7 @@ class KubeadmTargetIT extends DataTargetContract {
     @Override
     protected DataTarget open(Cluster cluster) throws Exception {
         return new NodeTarget(
-                Nodes.read(cluster, quorate.stateRoot()),
+                Nodes.read(cluster, quorate.stateRoot(), Optional.empty()),
                 OPTIONS,
                 InstantSource.system(),
                 ProgressListener.NONE);

@@ -37,7 +37,8 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
     }
 
     private boolean wouldBeRead(ObjectKey key) {
-        return RepositoryLayout.parseBackupKey(key, layout.verifications()).isPresent()
+        return key.text().startsWith(layout.controlPlaneFiles())
+                || RepositoryLayout.parseBackupKey(key, layout.verifications()).isPresent()
                 || layout.drillTime(key).isPresent();
     }
 
@@ -45,7 +46,9 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
         try {
             var json = SignedJson.read(SmallObject.read(store, key));
             var signatureProblem = json.signatureStatus().problem("the record", trusted);
-            return signatureProblem.isPresent() || matchesName(key, json)
+            return signatureProblem.isPresent()
+                            || key.text().startsWith(layout.controlPlaneFiles())
+                            || matchesName(key, json)
                     ? signatureProblem
                     : Optional.of("validly signed, but stored under the wrong name");
         } catch (NoSuchFileException | UnreadableException removedOrInColdStorage) {

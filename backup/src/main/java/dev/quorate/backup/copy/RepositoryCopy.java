@@ -19,6 +19,7 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow.Position;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.Successions;
@@ -96,6 +97,7 @@ public record RepositoryCopy(
         }
         pass.one(layout.clusterManifest(), _ -> clusterManifest(pass));
         pass.one(layout.escrowSequence(), _ -> escrow(pass));
+        pass.each(layout.controlPlaneFiles(), object -> controlPlaneFiles(pass, object.key()));
         pass.each(layout.lineages(), object -> lineage(pass, object.key()));
         var pruned = new HashMap<LineageId, PrunedBackups>();
         pass.each(layout.snapshots(), object -> snapshot(pass, object.key(), pruned, context));
@@ -186,6 +188,15 @@ public record RepositoryCopy(
         pass.write(pass.layout.escrowSequence(), document);
         try (var in = StoredInput.open(source, key, 0)) {
             pass.write(key, expected, in);
+        }
+    }
+
+    private static void controlPlaneFiles(CopyPass pass, ObjectKey key)
+            throws IOException, InterruptedException {
+        if (!pass.has(key)) {
+            var document = pass.read(key);
+            CopyPass.requireName(document.as(ControlPlaneFiles.Version.class).key().equals(key));
+            pass.write(key, document);
         }
     }
 

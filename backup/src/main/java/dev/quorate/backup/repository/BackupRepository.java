@@ -54,6 +54,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -424,9 +425,13 @@ public final class BackupRepository {
                 PutCondition.IF_ABSENT);
     }
 
-    /// Returns the verification and drill records that are untrusted, invalid or misplaced.
+    /// Returns the verification records, drill records and control plane files that are untrusted
+    /// or invalid.
     public List<Unreadable> untrustedRecords(VerifyingKey trusted) throws IOException {
-        return new UntrustedRecords(store, layout, trusted).in(layout.verifications());
+        var records = new UntrustedRecords(store, layout, trusted);
+        var untrusted = new ArrayList<>(records.in(layout.verifications()));
+        untrusted.addAll(records.in(layout.controlPlaneFiles()));
+        return untrusted;
     }
 
     /// Returns the verification records of one backup that are untrusted, invalid or misplaced.

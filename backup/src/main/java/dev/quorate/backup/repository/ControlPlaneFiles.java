@@ -31,6 +31,8 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
@@ -104,6 +106,42 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
     /// @param versions oldest first
     public static Optional<Version> newest(List<Version> versions, String node) {
         return versions.reversed().stream().filter(at -> at.node().equals(node)).findFirst();
+    }
+
+    /// Returns the versions whose encryption keys the data of a time may need: for each node, the
+    /// last one until then, and the next, because a key may have been used before it was saved.
+    ///
+    /// @param nodes the current nodes. Former ones count only if none of these is old enough.
+    public static List<Version> neededAt(List<Version> versions, List<String> nodes, Instant time) {
+        var covered =
+                versions.stream()
+                        .anyMatch(at -> nodes.contains(at.node()) && !at.savedAt().isAfter(time));
+        var until = new TreeMap<String, Version>();
+        var after = new TreeMap<String, Version>();
+        for (var version : versions) {
+            if (covered && !nodes.contains(version.node())) {
+                continue;
+            }
+            if (version.savedAt().isAfter(time)) {
+                after.putIfAbsent(version.node(), version);
+            } else {
+                until.put(version.node(), version);
+            }
+        }
+        return Stream.concat(until.values().stream(), after.values().stream()).toList();
+    }
+
+    /// Deletes the versions that were replaced before the oldest backup was taken.
+    public void prune(VerifyingKey trusted, Instant oldestBackup, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        var previous = new TreeMap<String, Version>();
+        for (var version : versions(trusted)) {
+            var replaced = previous.put(version.node(), version);
+            if (replaced != null && version.savedAt().isBefore(oldestBackup)) {
+                before.pass();
+                store.delete(replaced.key());
+            }
+        }
     }
 
     /// Stores a new version, unless the node's newest one has the same files and recipients.

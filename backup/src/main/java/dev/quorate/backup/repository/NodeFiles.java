@@ -61,6 +61,17 @@ public record NodeFiles(SortedMap<String, Entry> entries) {
         return Optional.ofNullable(entries.get(path)).map(Entry::text);
     }
 
+    /// Returns the paths of the entries that are not directories.
+    public List<String> files() {
+        return entries.keySet().stream().filter(path -> !path.endsWith("/")).toList();
+    }
+
+    /// Returns whether a path has this content, with any mode and owner.
+    public boolean has(String path, Entry other) {
+        var own = entries.get(path);
+        return own != null && own.link.equals(other.link) && own.base64.equals(other.base64);
+    }
+
     /// Returns the text of every `EncryptionConfiguration`.
     public List<String> encryptionConfigs() {
         return entries.values().stream().map(Entry::text).filter(ENCRYPTION.asPredicate()).toList();

@@ -3,9 +3,13 @@ package dev.quorate.backup.repository;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.backup.copy.RepositoryCopy;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -17,7 +21,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /// Tests the versions of control plane files in a store.
@@ -81,6 +88,73 @@ public class ControlPlaneFilesTest {
         assertThat(versions()).extracting(Version::check).hasSize(4).doesNotHaveDuplicates();
         var newest = ControlPlaneFiles.newest(versions(), "h1").orElseThrow();
         assertThat(newest.open(AgeTestKeys.right(root))).isEqualTo(files("first"));
+    }
+
+    @Test
+    void aPointNeedsTheVersionsAroundIt() throws Exception {
+        save("former", "a", 1);
+        for (int second = 10; second <= 40; second += 10) {
+            save("h1", "v" + second, second);
+        }
+
+        assertThat(ControlPlaneFiles.neededAt(versions(), List.of("h1"), Instant.ofEpochSecond(25)))
+                .extracting(at -> at.savedAt().getEpochSecond())
+                .containsExactly(20L, 30L);
+        assertThat(ControlPlaneFiles.neededAt(versions(), List.of("h1"), Instant.ofEpochSecond(5)))
+                .extracting(at -> at.savedAt().getEpochSecond())
+                .containsExactly(1L, 10L);
+    }
+
+    @Test
+    void prunesOnlyVersionsThatWereReplacedBeforeTheOldestBackup() throws Exception {
+        save("h2", "a", 1);
+        for (int second = 10; second <= 30; second += 10) {
+            save("h1", "v" + second, second);
+        }
+
+        saved.prune(KEY.verifyingKey(), Instant.ofEpochSecond(25), () -> {});
+
+        assertThat(versions())
+                .extracting(at -> at.savedAt().getEpochSecond())
+                .containsExactly(1L, 20L, 30L);
+    }
+
+    @Test
+    void copiesOnlyAuthenticVersions(@TempDir Path other, @TempDir Path scratch) throws Exception {
+        save("h1", "first", 10);
+        var genuine = versions().getFirst();
+        saved.save(
+                List.of(),
+                "h1",
+                files("forged"),
+                genuine.recipients(),
+                SigningKey.create(),
+                Instant.now());
+        var target = Stores.openOrCreate(new StoreAddress.Directory(other), StoreSettings.DEFAULT);
+        var context =
+                new RepositoryCopy.Context(
+                        Optional.empty(),
+                        false,
+                        HighWatermark.NONE,
+                        new HashMap<>(),
+                        ScratchDirectory.at(scratch),
+                        () -> {},
+                        TransferListener.none(),
+                        InstantSource.system());
+
+        var result =
+                new RepositoryCopy(saved.store(), target, "prod", KEY.verifyingKey()).run(context);
+
+        assertThat(result.rejected()).isEqualTo(1);
+        assertThat(
+                        BackupRepository.open(target, "prod")
+                                .controlPlaneFiles()
+                                .versions(KEY.verifyingKey()))
+                .containsExactly(genuine);
+        assertThat(
+                        BackupRepository.open(saved.store(), "prod")
+                                .untrustedRecords(KEY.verifyingKey()))
+                .hasSize(1);
     }
 
     @Test

@@ -29,6 +29,7 @@ final class BackupSupervisor implements AutoCloseable {
 
     private static final Duration ESCROW_INTERVAL = Duration.ofSeconds(5);
 
+    private static final Duration FILES_INTERVAL = Duration.ofMinutes(5);
     private static final Duration INVENTORY_INTERVAL = Duration.ofSeconds(30);
 
     private final AutomationService automation;
@@ -78,6 +79,11 @@ final class BackupSupervisor implements AutoCloseable {
                                         name,
                                         ESCROW_INTERVAL,
                                         () -> automation.updateEscrow(cluster)),
+                                Worker.periodic(
+                                        "control-plane-files",
+                                        name,
+                                        FILES_INTERVAL,
+                                        () -> automation.saveControlPlaneFiles(cluster)),
                                 Worker.periodic(
                                         "backup-results",
                                         name,

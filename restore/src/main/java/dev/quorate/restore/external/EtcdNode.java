@@ -41,6 +41,11 @@ public interface EtcdNode {
     /// Returns the argument that identifies etcd to the installation's script.
     String etcd();
 
+    /// Returns what must not change between a plan and its execution.
+    default Object settings() {
+        return this;
+    }
+
     default String name() {
         return shell().host().name();
     }

@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.ssh.ExternalNode;
@@ -13,6 +14,10 @@ import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.ExternalSteps;
 
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
@@ -21,9 +26,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// A node on which the kubelet runs etcd as a static pod, with or without a control plane.
-public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean runsApi)
+///
+/// @param empty whether the node lacks its files, so that the manifest is the saved one
+public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean runsApi, boolean empty)
         implements EtcdNode {
     /// The directory from which the kubelet runs static pods.
     public static final String MANIFESTS = "/etc/kubernetes/manifests";
@@ -31,14 +40,17 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     /// The directory that has the manifests while their pods are stopped.
     public static final String STOPPED = MANIFESTS + "/.quorate-stopped";
 
+    static final String STOPPED_ETCD = STOPPED + "/etcd.yaml";
+
     private static final List<String> COMPONENTS =
             List.of("kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd");
 
-    /// Reads the manifests of a node.
+    /// Reads the manifests of a node, or its saved ones if it is empty.
     ///
     /// @throws OperatorException if the node is unreachable or belongs to another cluster, or a
     ///   manifest is missing, unusable or duplicated
-    public static KubeadmNode read(Cluster cluster, Path stateRoot, HostSpec host)
+    public static KubeadmNode read(
+            Cluster cluster, Path stateRoot, HostSpec host, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
         var shell = new ExternalNode(host, stateRoot, cluster.name(), "kubeadm.sh");
         var files = new TreeMap<String, String>();
@@ -49,15 +61,68 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
                     ExternalNode.decoded(fields[0]),
                     fields.length > 1 ? ExternalNode.decoded(fields[1]) : "");
         }
+        var empty =
+                !files.containsKey(STOPPED_ETCD)
+                        && files.keySet().stream().allMatch(path -> whenStopped(path).equals(path));
+        var saved =
+                empty && rebuild.isPresent()
+                        ? rebuild.get().saved(host)
+                        : Optional.<NodeFiles>empty();
+        saved.ifPresent(found -> files.putAll(manifests(found)));
         var etcd = check(host, files);
-        if (!hasAny(shell.read(etcd.caFile()), cluster.spec().external().orElseThrow().caFile())) {
+        var ca =
+                saved.isPresent()
+                        ? saved.get().text(etcd.caFile()).orElse("")
+                        : shell.read(etcd.caFile());
+        requireCa(cluster, host, etcd, ca);
+        return new KubeadmNode(
+                shell.with(new ExternalNode.Layout(etcd.dataDir(), "", "")),
+                etcd,
+                hasApi(files),
+                empty);
+    }
+
+    static void requireCa(Cluster cluster, HostSpec host, EtcdManifest etcd, String pem)
+            throws IOException {
+        if (!hasAny(pem, cluster.spec().external().orElseThrow().caFile())) {
             throw ExternalSteps.wrongHosts(
                     cluster,
                     "node %s belongs to another cluster: its etcd CA %s is not the CA in the spec"
                             .formatted(host.name(), etcd.caFile()));
         }
-        return new KubeadmNode(
-                shell.with(new ExternalNode.Layout(etcd.dataDir(), "", "")), etcd, hasApi(files));
+    }
+
+    /// Returns where a file is while the control plane is stopped.
+    static String whenStopped(String path) {
+        return COMPONENTS.stream()
+                        .anyMatch(name -> path.equals("%s/%s.yaml".formatted(MANIFESTS, name)))
+                ? path.replace(MANIFESTS, STOPPED)
+                : path;
+    }
+
+    /// Returns the text of the running and the stopped manifests, by path.
+    static Map<String, String> manifests(NodeFiles files) {
+        return files.files().stream()
+                .filter(path -> path.startsWith(MANIFESTS + "/"))
+                .collect(Collectors.toMap(path -> path, path -> files.text(path).orElseThrow()));
+    }
+
+    /// Returns the first value of a setting in a kubeconfig that kubeadm wrote.
+    static Optional<String> setting(String kubeconfig, String name) {
+        return Pattern.compile("(?m)^ +" + name + ": (\\S+)$")
+                .matcher(kubeconfig)
+                .results()
+                .map(found -> found.group(1))
+                .findFirst();
+    }
+
+    static Optional<String> embedded(String kubeconfig, String name) {
+        return setting(kubeconfig, name + "-data").map(ExternalNode::decoded);
+    }
+
+    @Override
+    public Object settings() {
+        return List.of(shell, manifest, runsApi);
     }
 
     /// The nodes of kubeadm's external etcd have none of the other components.
@@ -159,12 +224,35 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
         shell.call("start the API server", "start_api");
         while (runsApi) {
             var why = shell.call("probe the API server", "readiness");
+            why = why.equals("no kubectl") ? probeFromHere() : why;
             if (why.isEmpty() || deadline.expired()) {
                 return Optional.of(why).filter(text -> !text.isEmpty());
             }
             Deadline.pause(ExternalSteps.POLL_INTERVAL);
         }
         return Optional.empty();
+    }
+
+    /// Returns why `/readyz` fails for this machine, or an empty string.
+    private String probeFromHere() throws IOException, InterruptedException {
+        var file = Path.of("/etc/kubernetes/scheduler.conf");
+        var text = shell.read(file.toString());
+        var client =
+                embedded(text, "client-certificate")
+                        .map(pem -> pem + embedded(text, "client-key").orElse(""));
+        var tls = Tls.context(file, embedded(text, "certificate-authority"), client);
+        var server = setting(text, "server").orElse("https://" + shell.host().address() + ":6443");
+        var request =
+                HttpRequest.newBuilder(URI.create(server + "/readyz"))
+                        .timeout(ExternalSteps.PROBE_TIMEOUT);
+        try (var http = HttpClient.newBuilder().sslContext(tls).build()) {
+            int status =
+                    http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+            return status == 200 ? "" : "/readyz returns HTTP status " + status;
+        } catch (IOException failed) {
+            return "the node has no kubectl, and this machine cannot reach %s: %s"
+                    .formatted(server, failed);
+        }
     }
 
     @Override

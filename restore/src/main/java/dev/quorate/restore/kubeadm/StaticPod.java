@@ -5,9 +5,11 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// A parsed static pod manifest.
 record StaticPod(Map<?, ?> fields) {
@@ -61,6 +63,45 @@ record StaticPod(Map<?, ?> fields) {
                 .map(volume -> String.valueOf(get(get(volume, "hostPath"), "path")))
                 .filter(path -> path.matches("/.+"))
                 .findFirst();
+    }
+
+    /// Returns the paths on the node that the flags with matching names refer to.
+    List<String> flagPaths(String names) {
+        return Stream.of("command", "args")
+                .flatMap(key -> list(container(), key).stream())
+                .map(word -> String.valueOf(word).split("=", 2))
+                .filter(flag -> flag.length == 2 && flag[0].matches("--" + names))
+                .flatMap(flag -> Stream.of(flag[1].split("[,:]")))
+                .flatMap(path -> onNode(path).stream())
+                .toList();
+    }
+
+    /// Returns the mounted paths that may be configuration, or directories that must exist.
+    List<String> mountedPaths() {
+        return list(fields.get("spec"), "volumes").stream()
+                .map(volume -> get(volume, "hostPath"))
+                .filter(at ->
+                        String.valueOf(get(at, "type")).startsWith("Directory")
+                                || String.valueOf(get(at, "path")).matches("/etc/.+/.+"))
+                .map(at -> Path.of(String.valueOf(get(at, "path"))).normalize().toString())
+                .toList();
+    }
+
+    /// Returns where a path in the container is on the node, if a hostPath mount covers it.
+    Optional<String> onNode(String path) {
+        var inner = Path.of(path);
+        for (var mount = inner; mount != null; mount = mount.getParent()) {
+            var at = mount.toString();
+            var host = hostPath(at).or(() -> hostPath(at + "/"));
+            if (host.isPresent()) {
+                return Optional.of(
+                        Path.of(host.get())
+                                .resolve(mount.relativize(inner))
+                                .normalize()
+                                .toString());
+            }
+        }
+        return Optional.empty();
     }
 
     private @Nullable Object container() {

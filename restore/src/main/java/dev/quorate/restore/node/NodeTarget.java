@@ -30,6 +30,7 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.external.ExternalSteps.Step;
+import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.systemd.SystemdNode;
 
 import java.io.IOException;
@@ -97,7 +98,11 @@ public final class NodeTarget implements DataTarget {
     @Override
     public Layout plan(String incarnation, EtcdVersion version)
             throws IOException, InterruptedException {
-        if (!Nodes.read(cluster, nodes.stateRoot()).usable().equals(nodes.usable())) {
+        var again = Nodes.read(cluster, nodes.stateRoot(), nodes.rebuild()).usable();
+        if (!again.stream()
+                .map(EtcdNode::settings)
+                .toList()
+                .equals(nodes.usable().stream().map(EtcdNode::settings).toList())) {
             throw DataReplacement.changed(cluster.name());
         }
         var view = cluster.observe(PROBE_TIMEOUT);
@@ -111,6 +116,8 @@ public final class NodeTarget implements DataTarget {
                         : "Quorate stops and starts only etcd, not its clients.");
         new OwnerCommands(nodes).stopApi().ifPresent(notes::add);
         if (view.membership().isEmpty()
+                && nodes.usable().stream()
+                        .noneMatch(node -> node instanceof KubeadmNode at && at.empty())
                 && cluster.record().state() != ClusterRecord.State.RESTORING) {
             notes.add(
                     "etcd does not respond to this machine. If it is running, repair the connection"
@@ -146,6 +153,10 @@ public final class NodeTarget implements DataTarget {
         var deadline = Deadline.after(options.timeout());
         switch (phase) {
             case STAGE -> {
+                if (nodes.rebuild().isPresent()) {
+                    lock.check();
+                    nodes.rebuild().get().apply();
+                }
                 for (var placement : report().unstaged(request)) {
                     stage(nodes.node(placement.host()), request, source, lock);
                 }

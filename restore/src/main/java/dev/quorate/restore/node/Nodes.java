@@ -22,6 +22,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.external.MarkedData;
+import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.systemd.SystemdNode;
 
@@ -44,19 +45,21 @@ import java.util.stream.Stream;
 /// The nodes in the spec of an external cluster. Reading them does not need etcd.
 ///
 /// @param lost the error of each node that is silent or no longer has etcd's unit, by name
+/// @param rebuild supplies the files of empty kubeadm nodes
 public record Nodes(
         Cluster cluster,
         Path stateRoot,
         List<HostSpec> hosts,
         List<EtcdNode> usable,
-        NavigableMap<String, OperatorException> lost) {
+        NavigableMap<String, OperatorException> lost,
+        Optional<ControlPlaneRebuild> rebuild) {
     private static final String DEFAULT_PEER_URL = "http://localhost:2380";
 
     /// Reads every node in the spec.
     ///
     /// @throws OperatorException if Quorate cannot restore this installation, the spec has no
     ///   hosts, or none is usable
-    public static Nodes read(Cluster cluster, Path stateRoot)
+    public static Nodes read(Cluster cluster, Path stateRoot, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
         var external = cluster.spec().external().orElseThrow();
         if (!external.restorableOnHosts()) {
@@ -65,7 +68,7 @@ public record Nodes(
         if (external.hosts().isEmpty()) {
             throw wrongHosts(cluster, "the spec lists no hosts");
         }
-        var nodes = inspect(cluster, stateRoot);
+        var nodes = inspect(cluster, stateRoot, rebuild);
         for (var failed : nodes.lost.values()) {
             if (failed.code() != ErrorCode.HOST_UNREACHABLE
                     && failed.code() != ErrorCode.UNIT_NOT_FOUND) {
@@ -78,7 +81,8 @@ public record Nodes(
         return nodes;
     }
 
-    private static Nodes inspect(Cluster cluster, Path stateRoot)
+    private static Nodes inspect(
+            Cluster cluster, Path stateRoot, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
         var external = cluster.spec().external().orElseThrow();
         var found = new ConcurrentHashMap<HostSpec, EtcdNode>();
@@ -95,7 +99,7 @@ public record Nodes(
                                                 stateRoot,
                                                 host,
                                                 external.systemdUnit().get())
-                                        : KubeadmNode.read(cluster, stateRoot, host));
+                                        : KubeadmNode.read(cluster, stateRoot, host, rebuild));
                     } catch (OperatorException failed) {
                         failures.put(host.name(), failed);
                     }
@@ -104,7 +108,7 @@ public record Nodes(
                 external.hosts().stream()
                         .flatMap(host -> Stream.ofNullable(found.get(host)))
                         .toList();
-        return new Nodes(cluster, stateRoot, external.hosts(), usable, failures);
+        return new Nodes(cluster, stateRoot, external.hosts(), usable, failures, rebuild);
     }
 
     /// Ends a restore that the record calls unfinished if the nodes show that it has finished.
@@ -116,7 +120,7 @@ public record Nodes(
                 && record.state() == State.RESTORING
                 && !cluster.state().awaitsVerification(record.incarnation())
                 && cluster.state().writable()) {
-            var nodes = inspect(cluster, stateRoot);
+            var nodes = inspect(cluster, stateRoot, Optional.empty());
             var _ =
                     DataReplacement.catchUp(
                             cluster.state(), nodes.report(), nodes::report, Set.of());

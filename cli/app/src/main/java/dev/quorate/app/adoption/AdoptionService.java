@@ -12,6 +12,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.host.ExternalBinaries;
 import dev.quorate.app.host.ServerCheck;
@@ -242,6 +243,7 @@ public record AdoptionService(AppContext app) {
                                         found.spec().isPresent() ? "their earlier" : "the default",
                                         found.earlier())));
         app.managerState().sharing().warning(spec).ifPresent(warnings::add);
+        ControlPlaneBackup.unprotected(spec).ifPresent(warnings::add);
         var encrypted = !spec.backup().recipients().isEmpty();
         if (!encrypted) {
             warnings.add(

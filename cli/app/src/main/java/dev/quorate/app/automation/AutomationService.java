@@ -7,6 +7,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.BackupResultRecorder;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
@@ -180,6 +181,28 @@ public record AutomationService(
             }
         } catch (OperatorException | IOException e) {
             LOG.atDebug().log("cannot record the escrow's failure", e);
+        }
+    }
+
+    /// Saves the control plane files that have changed. A failure is logged; the status reports it
+    /// too.
+    public void saveControlPlaneFiles(StoredClusterState state) throws InterruptedException {
+        try {
+            if (stateAvailable()
+                    && state.record().state() == State.ACTIVE
+                    && ControlPlaneBackup.enabled(directory.spec(state))) {
+                try (var cluster = open(state);
+                        var store = ClusterStore.open(directory, cluster)) {
+                    for (var problem :
+                            ControlPlaneBackup.save(cluster, store.repository(), true, clock)) {
+                        LOG.atWarn().addKeyValue("cluster", state.name()).log("{}", problem);
+                    }
+                }
+            }
+        } catch (OperatorException | IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("cluster", state.name())
+                    .log("cannot save the control plane files: {}", e.getMessage());
         }
     }
 

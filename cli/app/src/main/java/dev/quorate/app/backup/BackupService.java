@@ -83,6 +83,11 @@ public record BackupService(InstantSource clock, BackupScope scope) {
                                 caller.user(),
                                 lockTimeout);
                 var transfer = progress.transfer()) {
+            var configured = scope.address().equals(cluster.backupStore());
+            var warnings =
+                    new ArrayList<>(
+                            ControlPlaneBackup.save(
+                                    cluster, scope.repository(), configured, clock));
             var captured =
                     new SnapshotBackup(
                                     cluster,
@@ -99,7 +104,8 @@ public record BackupService(InstantSource clock, BackupScope scope) {
                     .flatMap(CurrentLineage::unverified)
                     .filter(last -> last.at().equals(captured.manifest().takenAt()))
                     .ifPresent(last -> caveats.add(last.message()));
-            return new Created(BackupInfo.of(backup, scope), captured.warnings(), caveats);
+            warnings.addAll(captured.warnings());
+            return new Created(BackupInfo.of(backup, scope), warnings, caveats);
         }
     }
 

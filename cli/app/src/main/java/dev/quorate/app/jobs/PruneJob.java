@@ -2,6 +2,7 @@ package dev.quorate.app.jobs;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -26,6 +27,7 @@ record PruneJob(ManagerState managerState, InstantSource clock) implements Job {
                                     ClusterStore.retention(cluster),
                                     clock)
                             .recordingIn(cluster.state())
+                            .withControlPlaneFiles(ControlPlaneBackup.enabled(cluster.spec()))
                             .thinningIn(cluster.state().scratch());
             task.begin().begin();
             var done = pruner.run(task::checkLockAndYield);

@@ -37,6 +37,15 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
 
     /// Reports the files that a spec names and this machine lacks.
     static List<String> missingFiles(ClusterSpec spec) {
+        return missing(spec).stream()
+                .map(file ->
+                        file
+                                + " is missing on this machine; copy it here, or change the path"
+                                + " with `cluster apply -f`")
+                .toList();
+    }
+
+    static List<Path> missing(ClusterSpec spec) {
         var files = new TreeSet<Path>();
         spec.accessibleHosts()
                 .forEach(host -> host.ssh().flatMap(SshTarget::identityFile).ifPresent(files::add));
@@ -53,13 +62,7 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
                                     pair -> files.addAll(List.of(pair.certFile(), pair.keyFile())));
                     external.login().ifPresent(login -> files.add(login.passwordFile()));
                 });
-        return files.stream()
-                .filter(file -> !Files.exists(file))
-                .map(file ->
-                        file
-                                + " is missing on this machine; copy it here, or change the path"
-                                + " with `cluster apply -f`")
-                .toList();
+        return files.stream().filter(file -> !Files.exists(file)).toList();
     }
 
     /// Returns the differences that only the operator can resolve.

@@ -30,6 +30,8 @@ import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
+import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.node.NodeTarget;
 import dev.quorate.restore.node.Nodes;
@@ -41,6 +43,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +56,7 @@ import java.util.stream.Collectors;
 /// @param stored the spec in the state directory
 /// @param spec the spec of the new members, apart from the version
 /// @param version the etcd version that the members last ran
+/// @param renewing whether Quorate's expired certificate is renewed with those of stopped nodes
 record InPlaceCluster(
         InPlaceService service,
         Cluster handle,
@@ -63,7 +67,8 @@ record InPlaceCluster(
         ClusterRecord record,
         ClusterSpec stored,
         ClusterSpec spec,
-        EtcdVersion version) {
+        EtcdVersion version,
+        boolean renewing) {
     private static final Logger LOG = LoggerFactory.getLogger(InPlaceCluster.class);
 
     static InPlaceCluster open(
@@ -74,7 +79,30 @@ record InPlaceCluster(
         var found = cluster.record();
         service.changes().awaitReady(cluster, options.timeouts().lock(), progress);
         var stored = cluster.spec();
-        var view = observe(cluster);
+        var nodes = Optional.<Nodes>empty();
+        var renewing = false;
+        if (stored.external().filter(at -> at.statefulSet().isEmpty()).isPresent()) {
+            ControlPlaneRebuild.Catalog catalog =
+                    () -> {
+                        try (var scope = options.openBackups(app, cluster.name())) {
+                            return scope.repository()
+                                    .controlPlaneFiles()
+                                    .versions(scope.requireSigner());
+                        }
+                    };
+            var rebuild =
+                    new ControlPlaneRebuild(
+                            cluster,
+                            catalog,
+                            options.identities(),
+                            app.clock().instant(),
+                            progress);
+            try (var _ = progress.task("Reading etcd's configuration on the nodes")) {
+                nodes = Optional.of(Nodes.read(cluster, app.stateRoot(), Optional.of(rebuild)));
+            }
+            renewing = rebuild.refreshClient(nodes.get().usable());
+        }
+        var view = observe(cluster, renewing);
         var spec = new Relocation(app, cluster, view, progress).spec(options.specFile());
         var run =
                 new ManagedTarget.Options(
@@ -99,11 +127,7 @@ record InPlaceCluster(
                             progress,
                             id -> openLineage(app, cluster, id));
         } else {
-            try (var _ = progress.task("Reading etcd's configuration on the nodes")) {
-                target =
-                        new NodeTarget(
-                                Nodes.read(cluster, app.stateRoot()), run, app.clock(), progress);
-            }
+            target = new NodeTarget(nodes.orElseThrow(), run, app.clock(), progress);
         }
         InPlaceCluster opened = null;
         try {
@@ -128,7 +152,8 @@ record InPlaceCluster(
                             cluster.record(),
                             stored,
                             spec,
-                            target.version());
+                            target.version(),
+                            renewing);
             return opened;
         } finally {
             if (opened == null) {
@@ -194,6 +219,32 @@ record InPlaceCluster(
         return service.app();
     }
 
+    /// Plans the files of kubeadm nodes; see [ControlPlaneRebuild#plan].
+    List<String> planFiles(Optional<Instant> point) throws IOException, InterruptedException {
+        return target instanceof NodeTarget nodes
+                ? nodes.nodes().rebuild().orElseThrow().plan(nodes.nodes().usable(), point)
+                : List.of();
+    }
+
+    boolean rebuildsAllNodes() {
+        return target instanceof NodeTarget nodes
+                && nodes.nodes().usable().stream()
+                        .allMatch(node -> node instanceof KubeadmNode at && at.empty());
+    }
+
+    /// Corrects an error that says that nothing was changed.
+    OperatorException withWrittenFiles(OperatorException failed) {
+        var written =
+                target instanceof NodeTarget nodes
+                        ? nodes.nodes().rebuild().orElseThrow().written()
+                        : List.<String>of();
+        return written.isEmpty()
+                ? failed
+                : failed.withUnchanged(
+                        "Control plane files were written on %s. etcd's data was not changed."
+                                .formatted(String.join(", ", written)));
+    }
+
     boolean restoring() {
         return record.state() == State.RESTORING;
     }
@@ -219,12 +270,16 @@ record InPlaceCluster(
 
     /// Observes the cluster at its stored addresses.
     ClusterView observe() throws IOException, InterruptedException {
-        return observe(handle);
+        return observe(handle, renewing);
     }
 
     /// Refuses invalid certificates first, because they make a running cluster look dead.
-    private static ClusterView observe(Cluster cluster) throws IOException, InterruptedException {
+    private static ClusterView observe(Cluster cluster, boolean renewing)
+            throws IOException, InterruptedException {
         var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        if (renewing) {
+            return view;
+        }
         var spec = cluster.spec();
         refuseIf(
                 CertificateValidity.check(

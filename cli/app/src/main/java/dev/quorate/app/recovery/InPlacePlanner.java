@@ -28,11 +28,13 @@ import dev.quorate.restore.Restorer;
 import dev.quorate.restore.node.NodeTarget;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.RevisionTime;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -206,6 +208,14 @@ public final class InPlacePlanner implements Closeable {
         var installs = next.compareTo(Phase.SWAP) <= 0;
         var request =
                 installs ? record.restore() : ReplacementPlanner.intact(record.restore(), report);
+        var notes =
+                new ArrayList<>(
+                        next == Phase.STAGE ? cluster.planFiles(Optional.empty()) : List.of());
+        notes.addFirst(
+                "This resumes the restore that began at %s.%s"
+                        .formatted(
+                                Text.time(last.at()),
+                                installs ? "" : " The restored members keep their data."));
         return new InPlacePlan(
                 record.name(),
                 true,
@@ -218,11 +228,7 @@ public final class InPlacePlanner implements Closeable {
                 request.placements(),
                 List.of(),
                 cluster.target().remaining(request, next),
-                List.of(
-                        "This resumes the restore that began at %s.%s"
-                                .formatted(
-                                        Text.time(last.at()),
-                                        installs ? "" : " The restored members keep their data.")),
+                notes,
                 Optional.empty(),
                 Optional.empty());
     }
@@ -271,6 +277,15 @@ public final class InPlacePlanner implements Closeable {
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version));
+        // The age of a snapshot file's data is unknown.
+        var point = restore.point();
+        var time =
+                request.arguments().startsWith("file ")
+                        ? Instant.EPOCH
+                        : point.time()
+                                .map(RevisionTime::notBefore)
+                                .orElse(point.chain().base().manifest().takenAt());
+        notes.addAll(cluster.planFiles(Optional.of(time)));
         if (cluster.restoring()) {
             notes.add(
                     ReplacementPlanner.mayHaveServed(record, report)

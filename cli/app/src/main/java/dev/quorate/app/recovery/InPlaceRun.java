@@ -81,7 +81,7 @@ record InPlaceRun(InPlaceCluster cluster) {
             } catch (OperatorException failed) {
                 throw stopped && failed.code() != ErrorCode.QUORUM_LOST
                         ? unfinished(failed)
-                        : failed;
+                        : cluster.withWrittenFiles(failed);
             }
         }
     }
@@ -191,6 +191,7 @@ record InPlaceRun(InPlaceCluster cluster) {
                 Optional.of(Duration.between(begun, serving.get()))
                         .filter(_ ->
                                 !cluster.restoring()
+                                        && !cluster.rebuildsAllNodes()
                                         && last.request().kind() != Request.Kind.RECOVERY),
                 remaining);
     }

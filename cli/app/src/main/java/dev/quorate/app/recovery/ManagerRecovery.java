@@ -6,6 +6,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.status.ClusterStatus;
@@ -15,11 +16,14 @@ import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.repository.EscrowArchive;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.DnsLabel;
@@ -31,6 +35,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -202,6 +207,7 @@ public record ManagerRecovery(
                 candidate.escrow().recordIn(state, candidate.spec(), current);
             }
         }
+        restoreCredentials(candidate, progress);
         warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
         var status = Optional.<ClusterStatus>empty();
         try (var _ = progress.task("Checking cluster " + name)) {
@@ -211,6 +217,37 @@ public record ManagerRecovery(
         }
         state.store().delete(state.key(INCOMPLETE));
         return result(candidate, directory.spec(state), warnings, status);
+    }
+
+    /// A manager on a kubeadm node uses that node's own etcd certificates, and cannot open the
+    /// cluster without them. Files that exist are left alone.
+    private void restoreCredentials(Candidate candidate, ProgressListener progress)
+            throws IOException {
+        var spec = candidate.spec();
+        var local = spec.accessibleHosts().stream().filter(HostSpec::local).findFirst();
+        if (local.isEmpty() || !ControlPlaneBackup.enabled(spec)) {
+            return;
+        }
+        try (var store = Stores.open(address)) {
+            var saved = BackupRepository.open(store, spec.name()).controlPlaneFiles();
+            var version =
+                    ControlPlaneFiles.newest(
+                                    saved.versions(candidate.escrow().signed().signer()),
+                                    local.get().name())
+                            .filter(at -> at.opensWith(identities));
+            if (version.isEmpty()) {
+                return;
+            }
+            var files = version.get().open(identities);
+            for (var file : EscrowDifferences.missing(spec)) {
+                var entry = files.entries().get(file.toString());
+                if (entry != null) {
+                    Files.createDirectories(file.resolveSibling(""));
+                    DurableFiles.replace(file, entry.content());
+                    progress.note("Restored %s from the control plane files".formatted(file));
+                }
+            }
+        }
     }
 
     private ClusterStatus align(

@@ -1,6 +1,7 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.Text;
+import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.AdoptedSpec;
@@ -51,6 +52,10 @@ record Runbook(RunbookFacts facts) {
 
     boolean onServers() {
         return facts.spec().onServers();
+    }
+
+    boolean savesFiles() {
+        return ControlPlaneBackup.enabled(facts.spec());
     }
 
     boolean hasEscrow() {

@@ -2,6 +2,7 @@ package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.status.Condition.Type;
 import dev.quorate.backup.inspect.ShellText;
@@ -56,6 +57,12 @@ final class EscrowCondition {
     }
 
     static Optional<Condition> of(StoredClusterState state, ClusterSpec spec, boolean daemon) {
+        var unprotected = ControlPlaneBackup.unprotected(spec);
+        if (unprotected.isPresent()) {
+            return Optional.of(
+                    Condition.of(Type.ESCROW_MISSING, unprotected.get())
+                            .withRemedy(ControlPlaneBackup.enable(spec)));
+        }
         if (EscrowService.missing(spec)) {
             return Optional.of(
                     Condition.of(
@@ -69,6 +76,16 @@ final class EscrowCondition {
                     spec.backup().escrow().isEmpty()
                             ? Optional.<String>empty()
                             : Escrow.failure(state);
+            if (failure.isEmpty() && ControlPlaneBackup.enabled(spec)) {
+                failure =
+                        ControlPlaneBackup.LastCheck.file(state)
+                                .readIfValid()
+                                .map(last -> last.problems().stream().findFirst())
+                                .orElse(
+                                        Optional.of(
+                                                "this manager has not read the control plane files"
+                                                        + " yet"));
+            }
             // The daemon uploads the escrow within seconds, and an operation does when it ends.
             if (failure.isEmpty()
                     && (daemon

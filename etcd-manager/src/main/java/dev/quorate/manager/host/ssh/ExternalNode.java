@@ -157,6 +157,12 @@ public record ExternalNode(
         return run(action, List.of(call), _ -> {}, CALL_MAX, Optional.empty());
     }
 
+    /// Runs a function that reads its standard input.
+    public void send(String action, List<String> call, byte[] input)
+            throws IOException, InterruptedException {
+        run(action, call, in -> in.write(input), CALL_MAX, Optional.empty());
+    }
+
     private String run(
             String action,
             List<String> call,

@@ -5,9 +5,9 @@ stopped=$manifests/.quorate-stopped
 
 # Prints the path and the content of every file that the kubelet reads, and of every stopped manifest.
 list_manifests() {
-    [ ! -e "$manifests/kube-apiserver.yaml" ] || command -v kubectl >/dev/null || fail "kubectl is not installed"
+    [ "$(systemctl show -p LoadState --value kubelet.service)" = loaded ] || fail "kubelet.service is not installed"
     # Without a working kubelet, a stopped control plane would not start again.
-    [ -d "$stopped" ] || systemctl -q is-active kubelet.service || fail "kubelet.service is not active"
+    [ -d "$stopped" ] || ! enabled || systemctl -q is-active kubelet.service || fail "kubelet.service is not active"
     for file in "$manifests"/* "$stopped"/*; do
         [ -f "$file" ] || continue
         case ${file##*/} in
@@ -124,6 +124,82 @@ start_api() {
 
 # Prints why the API server is not ready. Unlike admin.conf, the scheduler's kubeconfig names this node's API server.
 readiness() {
+    command -v kubectl >/dev/null || { echo "no kubectl" && return; }
     said=$(kubectl --kubeconfig /etc/kubernetes/scheduler.conf --request-timeout 5s get --raw /readyz 2>&1) ||
         echo "${said:-kubectl failed}" | tail -n 1
+}
+
+# pack_files PATH... Prints two tar files in Base64, with the paths that exist and the directories above them. Links
+# are followed, except for the kubelet's, which it must be able to replace.
+pack_files() {
+    links=
+    for path; do
+        shift
+        case $path in
+            /var/lib/kubelet/pki/*-current.pem) [ ! -L "$path" ] || { links="$links ${path#/}" path=$(readlink -m "$path"); } ;;
+        esac
+        set -- "$@" "${path%/}"
+    done
+    for path; do
+        [ -f "$path" ] || [ -d "$path" ] || continue
+        while [ -n "$path" ]; do
+            echo "${path#/}"
+            path=${path%/*}
+        done
+    done | sort -u | pack -h --hard-dereference
+    for link in $links; do echo "$link"; done | pack
+}
+
+# pack OPTION... Packs the paths on standard input. The status of the pipeline would hide a failure of tar.
+pack() {
+    exec 7>&1
+    status=$({ { tar -c "$@" --no-recursion --numeric-owner -C / --verbatim-files-from -T - || echo failed >&6; } |
+        base64 -w 0 >&7; } 6>&1)
+    [ -z "$status" ] || fail "a file is unreadable, or changed while it was read"
+    echo
+}
+
+pack_standard_files() {
+    kubelet=/var/lib/kubelet
+    pack_files $(find -L /etc/kubernetes/pki -type f ! -name '.quorate-*' ! -name '* *' 2>/dev/null) /etc/kubernetes/*.conf \
+        "$manifests"/* "$stopped"/* $kubelet/*.yaml $kubelet/kubeadm-flags.env $kubelet/pki/kubelet.* \
+        $kubelet/pki/*-current.pem /etc/default/kubelet /etc/sysconfig/kubelet \
+        $(systemctl show -p DropInPaths --value kubelet.service | tr ' ' '\n' | grep -v '^/run/' | grep -F /kubelet.service.d/)
+}
+
+# install_files QUARANTINE PATH... Moves the entries of the tar file on standard input into place, in this order.
+install_files() {
+    lock
+    quarantine=$1 incoming=/run/quorate-files
+    shift
+    rm -rf "$incoming"
+    mkdir "$incoming"
+    trap 'rm -rf "$incoming"' EXIT
+    tar -xpm --numeric-owner -C "$incoming"
+    for path; do
+        draft=${path%/}
+        draft=${draft%/*}/.quorate-draft
+        rm -rf "$draft"
+        if [ -d "$incoming$path" ]; then
+            [ ! -d "$path" ] || continue
+            mkdir "$draft"
+            chown --reference="$incoming$path" "$draft"
+            chmod --reference="$incoming$path" "$draft"
+        else
+            if [ -e "$path" ] || [ -L "$path" ]; then
+                mkdir -p "$quarantine${path%/*}"
+                cp -aT --backup=numbered "$path" "$quarantine$path"
+                sync -f "$quarantine"
+            fi
+            cp -aT "$incoming$path" "$draft"
+            [ -L "$draft" ] || sync "$draft"
+        fi
+        if [ "$path" = "$stopped/etcd.yaml" ]; then
+            systemctl daemon-reload
+            systemctl -q enable kubelet.service
+            systemctl restart kubelet.service 8>&-
+        fi
+        mv -T "$draft" "${path%/}"
+        sync "${draft%/*}/"
+    done
 }

@@ -1,0 +1,287 @@
+package dev.quorate.restore.kubeadm;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.repository.ControlPlaneFiles;
+import dev.quorate.backup.repository.ControlPlaneFiles.Version;
+import dev.quorate.backup.repository.NodeFiles;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.restore.external.EtcdNode;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Plans and writes the files that an in-place restore needs on kubeadm nodes: all saved files of
+/// an empty node, and on any node the encryption keys that were retired after the restored point.
+///
+/// An empty node gets its newest files, because the other nodes and the clients expect those. Its
+/// manifests are written as stopped, so the ordinary sequence of a restore continues from there.
+public final class ControlPlaneRebuild {
+    private final Cluster cluster;
+    private final Catalog catalog;
+    private final AgeIdentities identities;
+    private final Instant now;
+    private final NoticeListener progress;
+    private final String quarantine;
+    private final Map<KubeadmNode, Change> changes = new LinkedHashMap<>();
+    private final List<String> renewals = new ArrayList<>();
+    private final List<String> written = new ArrayList<>();
+    private @Nullable List<Version> versions;
+
+    /// Lists the saved versions, oldest first.
+    public interface Catalog {
+        List<Version> versions() throws IOException;
+    }
+
+    /// @param found what the plan has seen at the paths of `files`
+    private record Change(NodeFiles files, NodeFiles found) {}
+
+    public ControlPlaneRebuild(
+            Cluster cluster,
+            Catalog catalog,
+            AgeIdentities identities,
+            Instant now,
+            NoticeListener progress) {
+        this.progress = progress;
+        this.cluster = cluster;
+        this.catalog = catalog;
+        this.identities = identities;
+        this.now = now;
+        this.quarantine = "/etc/kubernetes/quarantine-" + BackupId.stamp(now);
+    }
+
+    /// An unreachable store must not prevent a restore from the nodes' own data.
+    private synchronized List<Version> versions() {
+        if (versions == null) {
+            try {
+                versions = catalog.versions();
+            } catch (OperatorException | IOException failed) {
+                progress.warning(
+                        "cannot list the saved control plane files: " + failed.getMessage());
+                versions = List.of();
+            }
+        }
+        return versions;
+    }
+
+    /// Returns the newest files of a node, with the control plane's manifests as stopped.
+    Optional<NodeFiles> saved(HostSpec host) throws IOException {
+        var version = ControlPlaneFiles.newest(versions(), host.name());
+        if (version.isEmpty()) {
+            return Optional.empty();
+        }
+        var entries = new TreeMap<String, NodeFiles.Entry>();
+        version.get()
+                .open(identities)
+                .entries()
+                .forEach((path, entry) -> entries.put(KubeadmNode.whenStopped(path), entry));
+        entries.put(KubeadmNode.STOPPED + "/", new NodeFiles.Entry(0700, 0, 0, "", ""));
+        return Optional.of(new NodeFiles(entries));
+    }
+
+    /// Compares the nodes with the files that they need. Changes nothing.
+    ///
+    /// @param point the time of the restored data; empty if a restore is resumed
+    /// @return the notes for the plan
+    public List<String> plan(List<EtcdNode> nodes, Optional<Instant> point)
+            throws IOException, InterruptedException {
+        changes.clear();
+        renewals.clear();
+        var notes = new ArrayList<String>();
+        for (var each : nodes) {
+            if (each instanceof KubeadmNode node
+                    && (node.empty() || !cluster.spec().backup().escrow().isEmpty())) {
+                plan(node, point, notes);
+            }
+        }
+        return notes.stream().distinct().toList();
+    }
+
+    private void plan(KubeadmNode node, Optional<Instant> point, List<String> notes)
+            throws IOException, InterruptedException {
+        var access = new NodeFileAccess(node.shell());
+        var files = node.empty() ? saved(node.shell().host()).orElseThrow() : access.read();
+        var wanted = new TreeMap<>(node.empty() ? files.entries() : Map.of());
+        if (node.empty()) {
+            requireHostname(node, files);
+            var version = ControlPlaneFiles.newest(versions(), node.name()).orElseThrow();
+            notes.add(
+                    "Node %s has no control plane. It gets the %s that were saved at %s."
+                            .formatted(
+                                    node.name(),
+                                    Text.count(files.files().size(), "file"),
+                                    Text.time(version.savedAt())));
+        }
+        var configs =
+                NodeFileAccess.pods(files)
+                        .flatMap(pod -> pod.flagPaths("encryption-provider-config").stream())
+                        .toList();
+        if (node.runsApi() && (point.isPresent() || node.empty())) {
+            var keys = configs(point.orElse(Instant.EPOCH), !configs.isEmpty(), notes);
+            if (configs.isEmpty() && !keys.isEmpty()) {
+                notes.add(
+                        "Encryption at rest may have been on at this point, but the API server on node %s has no --encryption-provider-config."
+                                .formatted(node.name()));
+            }
+            for (var path : configs) {
+                var own = files.entries().get(path);
+                var merged =
+                        own == null ? null : EncryptionKeys.merge(own.text(), keys).orElse(null);
+                if (own != null && merged != null) {
+                    wanted.put(path, own.withText(merged));
+                    notes.add(
+                            "Retired keys that this point may need are added to %s, for decryption only. Rewrite all Secrets before you remove them again."
+                                    .formatted(path));
+                }
+            }
+        }
+        var found = access.read(wanted.keySet());
+        wanted.entrySet().removeIf(at -> found.has(at.getKey(), at.getValue()));
+        var change = new NodeFiles(wanted);
+        var replaced = change.files().stream().filter(found.files()::contains).toList();
+        if (!replaced.isEmpty()) {
+            notes.add(
+                    "These files on node %s differ, and are copied to %s before they are replaced: %s"
+                            .formatted(
+                                    node.name(),
+                                    quarantine,
+                                    Text.printable(String.join(", ", replaced))));
+        }
+        if (!wanted.isEmpty()) {
+            changes.put(node, new Change(change, found));
+        }
+        var expired = ExpiredCertificates.of(node, files, now);
+        if (!expired.names().isEmpty()) {
+            renewals.addAll(expired.blocking() ? expired.commands() : List.of());
+            notes.add(
+                    "These certificates of node %s have expired: %s. %s\n%s"
+                            .formatted(
+                                    node.name(),
+                                    String.join(", ", expired.names()),
+                                    expired.blocking()
+                                            ? "The restore ends after it has written the files."
+                                                    + " Then renew them, and run it again:"
+                                            : "Renew them after the restore:",
+                                    String.join("\n", expired.commands())));
+        }
+    }
+
+    /// The kubelet's certificate is valid only for the node's name, which kubeadm also gives etcd.
+    private static void requireHostname(KubeadmNode node, NodeFiles files)
+            throws IOException, InterruptedException {
+        var hostname = node.shell().call("read the hostname", "uname", "-n");
+        var name = node.member().name();
+        if (!hostname.equalsIgnoreCase(name)
+                && files.entries().values().stream()
+                        .noneMatch(file -> file.text().contains("--hostname-override"))) {
+            throw ErrorCode.CONTROL_PLANE_INVALID.error(
+                    "cannot rebuild node %s: its hostname is %s, but its certificates are for %s"
+                            .formatted(node.name(), Text.printable(hostname), name),
+                    ExternalNode.on(node.shell().host(), "hostnamectl set-hostname " + name));
+        }
+    }
+
+    /// Returns the encryption configurations that the API servers may have used at a time.
+    private List<String> configs(Instant point, boolean encrypted, List<String> notes)
+            throws IOException {
+        var configs = new ArrayList<String>();
+        var hosts = cluster.spec().accessibleHosts().stream().map(HostSpec::name).toList();
+        for (var version : ControlPlaneFiles.neededAt(versions(), hosts, point)) {
+            if (version.opensWith(identities)) {
+                configs.addAll(version.open(identities).encryptionConfigs());
+            } else if (encrypted && version.savedAt().isAfter(point)) {
+                notes.add(
+                        "The control plane files have changed since this point. If an encryption"
+                            + " key was retired since, the restored Secrets are unreadable. With"
+                            + " the escrow's --identity, Quorate adds the keys that they need.");
+            }
+        }
+        return configs;
+    }
+
+    /// Writes the planned files.
+    public void apply() throws IOException, InterruptedException {
+        for (var each : changes.entrySet()) {
+            var access = new NodeFileAccess(each.getKey().shell());
+            var files = each.getValue().files();
+            var found = access.read(files.files());
+            for (var path : files.files()) {
+                var entry = found.entries().get(path);
+                if (entry != null && !each.getValue().found().has(path, entry)) {
+                    throw DataReplacement.changed(cluster.name());
+                }
+            }
+            written.add(each.getKey().name());
+            access.write(files, quarantine);
+            progress.note(
+                    "Wrote %s on node %s"
+                            .formatted(
+                                    Text.count(files.files().size(), "file"),
+                                    each.getKey().name()));
+        }
+
+        changes.clear();
+        if (!renewals.isEmpty()) {
+            throw ErrorCode.CONTROL_PLANE_INVALID.error(
+                    "the control plane cannot start with expired certificates",
+                    String.join("\n", renewals) + "\nthen run the same command again");
+        }
+    }
+
+    /// Returns the nodes on which this command has begun to write files.
+    public List<String> written() {
+        return List.copyOf(written);
+    }
+
+    /// Copies etcd's client certificate again if Quorate's copy has expired. Adoption cannot do so
+    /// while etcd is down.
+    ///
+    /// @return whether no etcd runs, and renewing the nodes' certificates also renews Quorate's
+    public boolean refreshClient(List<EtcdNode> nodes) throws IOException, InterruptedException {
+        var file = cluster.spec().external().flatMap(ExternalSpec::client).map(at -> at.certFile());
+        if (file.isEmpty()
+                || !(nodes.getFirst() instanceof KubeadmNode node)
+                || ExpiredCertificates.end(Files.readString(file.get()))
+                        .filter(now::isAfter)
+                        .isEmpty()) {
+            return false;
+        }
+        for (var each : nodes) {
+            if (each.shell().facts(each.etcd()).running()) {
+                return false;
+            }
+        }
+        var copied = file.get().endsWith(ExternalSpec.COPIED_CLIENT_FILE);
+        if (copied && !node.empty()) {
+            var source = node.manifest().caFile().replaceFirst("[^/]*$", "healthcheck-client");
+            var pem =
+                    node.shell().read(source + ".crt") + "\n" + node.shell().read(source + ".key");
+            var state = cluster.state();
+            state.store()
+                    .changeFiles(
+                            state.key(ExternalSpec.COPIED_CLIENT_FILE),
+                            () -> DurableFiles.replace(file.get(), (pem + "\n").getBytes(UTF_8)));
+        }
+        return copied || file.get().startsWith("/etc/kubernetes");
+    }
+}

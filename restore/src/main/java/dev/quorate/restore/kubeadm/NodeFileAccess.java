@@ -1,0 +1,133 @@
+package dev.quorate.restore.kubeadm;
+
+import static dev.quorate.restore.kubeadm.KubeadmNode.MANIFESTS;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.repository.NodeFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.ssh.ExternalNode;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Reads and writes the files that a kubeadm node needs besides etcd's data.
+public record NodeFileAccess(ExternalNode shell) {
+    /// A setting or a flag that names another file, as in an admission configuration or a drop-in.
+    private static final Pattern REFERENCE =
+            Pattern.compile(
+                    "(?:\\bpath|[fF]ile|config|certificate|client-key|authority)\"?\\s*[:=]\\s*[\"']?-?(/[\\w./@-]+|[\\w./-]+\\.\\w+)");
+
+    /// Returns the files to save.
+    ///
+    /// @throws OperatorException if they could not rebuild a node of this cluster
+    public NodeFiles collect(Cluster cluster) throws IOException, InterruptedException {
+        var files = read();
+        var manifests = KubeadmNode.manifests(files);
+        if (!manifests.containsKey(MANIFESTS + "/etcd.yaml")
+                || manifests.keySet().stream().anyMatch(at -> at.startsWith(KubeadmNode.STOPPED))) {
+            throw incomplete("it is empty, or a restore has stopped its control plane");
+        }
+        var etcd = KubeadmNode.check(shell.host(), manifests);
+        KubeadmNode.requireCa(cluster, shell.host(), etcd, files.text(etcd.caFile()).orElse(""));
+        var required = new ArrayList<>(List.of("/etc/kubernetes/kubelet.conf"));
+        pods(files).forEach(pod -> required.addAll(pod.flagPaths(".*(file|config)")));
+        for (var path : required) {
+            if (files.text(path).isEmpty()) {
+                throw incomplete(path + " is missing");
+            }
+        }
+        return files;
+    }
+
+    private OperatorException incomplete(String reason) {
+        return ErrorCode.CONTROL_PLANE_INVALID.error(
+                Text.printable(reason), ExternalNode.on(shell.host(), "ls -lAR /etc/kubernetes"));
+    }
+
+    /// Reads kubeadm's and the kubelet's files, and those that they name.
+    NodeFiles read() throws IOException, InterruptedException {
+        var standard = unpack(shell.call("read the control plane files", "pack_standard_files"));
+        var all = new TreeMap<>(standard.entries());
+        // How each file's reader sees the paths in it.
+        var named = new HashMap<String, Function<String, Stream<String>>>();
+        for (var pod : pods(standard).toList()) {
+            Stream.concat(pod.flagPaths(".*").stream(), pod.mountedPaths().stream())
+                    .filter(path -> !pod.flagPaths(".*log-(path|file)").contains(path))
+                    .forEach(path -> named.put(path, inner -> pod.onNode(inner).stream()));
+        }
+        all.keySet().stream()
+                .filter(path -> path.contains("kubelet"))
+                .forEach(path -> named.put(path, Stream::of));
+        var asked = new HashSet<>(all.keySet());
+        while (true) {
+            for (var each : Map.copyOf(named).entrySet()) {
+                var text = all.containsKey(each.getKey()) ? all.get(each.getKey()).text() : "";
+                var file = Path.of(each.getKey());
+                REFERENCE
+                        .matcher(text)
+                        .results()
+                        .map(found -> found.group(1))
+                        .flatMap(path ->
+                                path.startsWith("/")
+                                        ? each.getValue().apply(path)
+                                        : Stream.of(path))
+                        .map(path -> file.resolveSibling(path).normalize().toString())
+                        .forEach(path -> named.putIfAbsent(path, each.getValue()));
+            }
+            var wanted =
+                    named.keySet().stream()
+                            .filter(path -> !path.matches("(/var)?/(run|proc|sys|dev)(/.*)?"))
+                            .filter(asked::add)
+                            .toList();
+            if (wanted.isEmpty()) {
+                return new NodeFiles(all);
+            }
+            all.putAll(read(wanted).entries());
+        }
+    }
+
+    static Stream<StaticPod> pods(NodeFiles files) {
+        return KubeadmNode.manifests(files).values().stream()
+                .flatMap(text -> StaticPod.parse(text).stream());
+    }
+
+    /// Reads those of these files and directories that exist, and the directories above them.
+    NodeFiles read(Collection<String> paths) throws IOException, InterruptedException {
+        var call = Stream.concat(Stream.of("pack_files"), paths.stream()).toArray(String[]::new);
+        return unpack(shell.call("read the control plane files", call));
+    }
+
+    private static NodeFiles unpack(String output) throws IOException {
+        var entries = new TreeMap<String, NodeFiles.Entry>();
+        for (var line : output.lines().toList()) {
+            entries.putAll(NodeFiles.unpack(Base64.getDecoder().decode(line)).entries());
+        }
+        return new NodeFiles(entries);
+    }
+
+    /// Writes files, and copies those that exist to a quarantine directory first. etcd's manifest
+    /// is last, so that a node that has it has all files.
+    void write(NodeFiles files, String quarantine) throws IOException, InterruptedException {
+        var order =
+                files.entries().keySet().stream()
+                        .sorted(Comparator.comparing(KubeadmNode.STOPPED_ETCD::equals));
+        shell.send(
+                "write the control plane files",
+                Stream.concat(Stream.of("install_files", quarantine), order).toList(),
+                files.pack());
+    }
+}
