@@ -65,6 +65,9 @@ class KubeadmRecoveryIT {
             await().atMost(DEADLINE)
                     .until(() -> run("cluster status prod").out().contains("1/1 healthy"));
 
+            assertThat(run("cluster status prod").out())
+                    .doesNotContain("HEALTHY")
+                    .containsIgnoringWhitespaces("an empty cluster");
             run(RECOVER).expectRefusal(6, "--from MEMBER");
             var recovered = run(RECOVER + " --from h2").expect(0);
 

@@ -132,6 +132,19 @@ final class Availability {
                                                     managed.members()))
                             .withRemedy(repair));
         }
+        int hosts = external ? spec.accessibleHosts().size() : 0;
+        if (view.membership().isPresent() && 2 * view.members().size() <= hosts) {
+            conditions.add(
+                    Condition.of(
+                                    Type.MEMBERS_MISSING,
+                                    "the cluster has %s, but the spec has %d hosts; a node that lost its data may have bootstrapped an empty cluster"
+                                            .formatted(
+                                                    Text.count(view.members().size(), "member"),
+                                                    hosts))
+                            .withRemedy(
+                                    "quorate dr recover-quorum -c %1$s --from MEMBER --dry-run  # with a member that still has the data\nquorate cluster apply -c %1$s -f SPEC  # or, if you removed the members, without their hosts"
+                                            .formatted(spec.name())));
+        }
         var unknown =
                 members.stream()
                         .filter(member -> external && member.state() == MemberStatus.State.UNKNOWN)
