@@ -235,7 +235,10 @@ class SystemdRestoreIT {
         var recovered = run(RECOVER + OVERRIDE).expect(0);
 
         assertThat(recovered.err())
-                .contains("Stop the Kubernetes API servers first", "systemctl restart kubelet");
+                .contains(
+                        "gets a new token",
+                        "Stop the Kubernetes API servers first",
+                        "systemctl restart kubelet");
         assertThat(spec()).doesNotContain(node(1).address(), node(2).address());
         assertServes("/registry/survives", 3);
         node(1).start();
@@ -269,6 +272,23 @@ class SystemdRestoreIT {
         run(printed(recovered, "cluster adopt") + " --yes").expect(0);
         run(LATEST).expect(0);
         assertServes("/registry/survives", 1, 2, 3);
+    }
+
+    @Test
+    void recoversFromAStoppedMemberAfterTheOthersHaveStartedEmpty() throws Exception {
+        start(Style.YAML, Fleet.VERSION);
+        put(1, "only on h1");
+        node(1).succeed("systemctl stop " + Style.YAML.unit);
+        List.of(node(2), node(3)).forEach(etcd::wipe);
+        List.of(node(2), node(3))
+                .forEach(node -> node.succeed("systemctl start --no-block " + Style.YAML.unit));
+        List.of(node(2), node(3)).forEach(etcd::awaitHealthy);
+
+        run(RECOVER).expectRefusal(6, "--from MEMBER");
+        run(RECOVER + " --from h2").expectRefusal(6, "has quorum");
+        run(RECOVER + " --from h1").expect(0);
+
+        assertServes("only on h1", 1, 2, 3);
     }
 
     @Test

@@ -219,7 +219,10 @@ public class KubeadmRebuildIT {
         node.succeed(
                 """
                 set -e
-                openssl x509 -in %1$s -CA %2$s.crt -CAkey %2$s.key -days -1 >/root/expired
+                file=%1$s key=%1$s
+                grep -q PRIVATE $key || key=${file%%.crt}.key
+                openssl x509 -in $file -x509toreq -copy_extensions copyall -key $key |
+                    openssl x509 -req -copy_extensions copyall -CA %2$s.crt -CAkey %2$s.key -days -1 >/root/expired
                 sed -n '/BEGIN.*PRIVATE/,/END.*PRIVATE/p' %1$s >>/root/expired
                 cat /root/expired >%1$s
                 """

@@ -62,14 +62,16 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                                 spec.commandLine())) {
 
             var starter = services().quorumStarter(cluster, planner, terminal);
-            if (planner.mayRestart() && flow.change.dryRun) {
+            // Members that have started empty would overwrite the log of the named one.
+            var restart = planner.mayRestart() && (from == null || !cluster.isExternal());
+            if (restart && flow.change.dryRun) {
                 var intact = starter.intactMembers();
                 if (!intact.isEmpty()) {
                     terminal.note(
                             "Would first start %s. This plan applies only if that does not restore quorum."
                                     .formatted(String.join(", ", intact)));
                 }
-            } else if (planner.mayRestart()) {
+            } else if (restart) {
                 var started = starter.start(caller(), flow.change.timeouts());
                 if (started.isPresent()) {
                     terminal.print(

@@ -68,6 +68,12 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
                 empty && rebuild.isPresent()
                         ? rebuild.get().saved(host)
                         : Optional.<NodeFiles>empty();
+        if (empty && saved.isEmpty()) {
+            throw ErrorCode.NODE_EMPTY.error(
+                    "node %s has no control plane manifests in %s, and none were saved"
+                            .formatted(host.name(), MANIFESTS),
+                    "put the files of %s back, if you have a copy".formatted(host.name()));
+        }
         saved.ifPresent(found -> files.putAll(manifests(found)));
         var etcd = check(host, files);
         var ca =

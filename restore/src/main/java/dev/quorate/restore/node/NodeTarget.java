@@ -12,9 +12,8 @@ import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
-import dev.quorate.manager.host.ssh.ExternalNode.Layout;
-import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
@@ -34,11 +33,15 @@ import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.systemd.SystemdNode;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The static pods or systemd units of an external cluster, as the target of a replacement. Each
 /// step ends on all nodes before the next one begins.
@@ -69,6 +72,9 @@ public final class NodeTarget implements DataTarget {
     private final ExternalSteps steps;
     private final Step start;
     private final boolean api;
+
+    /// The members before this command left some out.
+    private List<KnownMembers.Member> before = List.of();
 
     /// @param notes receives each finished step, and warnings
     public NodeTarget(
@@ -132,6 +138,12 @@ public final class NodeTarget implements DataTarget {
                                     Text.printable(String.join(", ", omitted)),
                                     Text.count(nodes.usable().size(), "member")));
         }
+        if (start.equals(START_UNITS) && nodes.ownersToken(nodes.usable()).isEmpty()) {
+            notes.add(
+                    "The cluster gets a new token. Two nodes that later start empty with"
+                            + " --initial-cluster-state=new would form a cluster of their own, so"
+                            + " change that setting to existing.");
+        }
         var request =
                 new Intent.Restore(
                         incarnation, nodes.usable().stream().map(Nodes::placement).toList());
@@ -162,12 +174,14 @@ public final class NodeTarget implements DataTarget {
                 }
             }
             case STOP -> {
+                dropOmitted(request, lock);
                 if (api) {
                     steps.run(STOP_API, lock, () -> onAll(affected, EtcdNode::stopApi));
                 }
                 steps.run(STOP_ETCD, lock, () -> onAll(affected, EtcdNode::stopEtcd));
             }
             case SWAP -> {
+                dropOmitted(request, lock);
                 var report = report();
                 ExternalSteps.Each<EtcdNode> swap =
                         node ->
@@ -281,39 +295,55 @@ public final class NodeTarget implements DataTarget {
                 node.logCommand(component));
     }
 
-    /// Removes the hosts that were left out from the spec, with their endpoints. Together they
-    /// could return with a quorum, and be taken for the cluster.
-    @Override
-    public List<String> conclude(Intent.Restore request) throws IOException, InterruptedException {
-        var view = cluster.observe(PROBE_TIMEOUT);
+    /// Removes the nodes that are left out from the spec, with their endpoints, before any restored
+    /// member starts. Together they could return with a quorum, and be taken for the cluster.
+    private void dropOmitted(Intent.Restore request, HeldLock lock) throws IOException {
         var spec = cluster.spec();
         var external = spec.external().orElseThrow();
         var placed = request.placements().stream().map(Intent.Placement::host).toList();
-        var members =
-                view.members().stream()
-                        .flatMap(member -> member.member().peerUrls().stream())
-                        .flatMap(url -> nodes.hostAt(url).stream())
-                        .toList();
-        var left =
-                external.hosts().stream()
-                        .filter(host ->
-                                !placed.contains(host.name()) && !members.contains(host.name()))
-                        .toList();
-        var commands = new OwnerCommands(nodes).afterRestore(left, placed);
-        var responding =
-                view.endpoints().stream()
-                        .filter(at -> at.answered().isPresent())
-                        .map(EndpointView::url)
-                        .toList();
-        if (!(left.isEmpty() && nodes.vanished().isEmpty()) && !responding.isEmpty()) {
-            var kept = external.hosts().stream().filter(host -> !left.contains(host)).toList();
-            cluster.write(
-                    new AdoptedSpec(
-                            spec.name(),
-                            external.withHosts(kept).withEndpoints(responding),
-                            spec.policies()));
-            cluster.state().write(KnownMembers.NONE);
+        var kept = external.hosts().stream().filter(host -> placed.contains(host.name())).toList();
+        var known = cluster.knownMembers().members();
+        if (kept.isEmpty()
+                || (kept.equals(external.hosts())
+                        && known.size() <= kept.size()
+                        && nodes.vanished().isEmpty())) {
+            return;
         }
-        return commands;
+        var first = external.endpoints().getFirst();
+        var endpoints = new LinkedHashSet<URI>();
+        for (var host : kept) {
+            endpoints.add(
+                    Stream.concat(
+                                    external.endpoints().stream().map(URI::toString),
+                                    known.stream().flatMap(member -> member.endpoint().stream()))
+                            .filter(url -> nodes.hostAt(url).equals(Optional.of(host.name())))
+                            .findFirst()
+                            .map(URI::create)
+                            .orElseGet(() ->
+                                    URI.create(
+                                            first.getScheme()
+                                                    + "://"
+                                                    + new Endpoint(
+                                                            host.address(), first.getPort()))));
+        }
+        lock.check();
+        before = known;
+        cluster.write(
+                new AdoptedSpec(
+                        spec.name(),
+                        external.withHosts(kept).withEndpoints(List.copyOf(endpoints)),
+                        spec.policies()));
+        cluster.state().write(KnownMembers.NONE);
+    }
+
+    @Override
+    public List<String> conclude(Intent.Restore request) throws IOException, InterruptedException {
+        var kept = cluster.spec().accessibleHosts();
+        var left = nodes.hosts().stream().filter(host -> !kept.contains(host)).toList();
+        return new OwnerCommands(nodes)
+                .afterRestore(
+                        left,
+                        request.placements().stream().map(Intent.Placement::host).toList(),
+                        before);
     }
 }

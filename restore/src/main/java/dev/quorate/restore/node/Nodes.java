@@ -3,6 +3,7 @@ package dev.quorate.restore.node;
 import static dev.quorate.restore.external.ExternalSteps.wrongHosts;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
@@ -44,7 +45,7 @@ import java.util.stream.Stream;
 
 /// The nodes in the spec of an external cluster. Reading them does not need etcd.
 ///
-/// @param lost the error of each node that is silent or no longer has etcd's unit, by name
+/// @param lost the error of each node that is silent or no longer has etcd, by name
 /// @param rebuild supplies the files of empty kubeadm nodes
 public record Nodes(
         Cluster cluster,
@@ -71,8 +72,12 @@ public record Nodes(
         var nodes = inspect(cluster, stateRoot, rebuild);
         for (var failed : nodes.lost.values()) {
             if (failed.code() != ErrorCode.HOST_UNREACHABLE
-                    && failed.code() != ErrorCode.UNIT_NOT_FOUND) {
-                throw failed;
+                    && failed.code() != ErrorCode.NODE_EMPTY) {
+                throw failed.failure() == Failure.HOST_ACCESS && !nodes.usable.isEmpty()
+                        ? failed.withRemedy(
+                                "%s\nif that node is lost for good, remove it from `hosts` in %s"
+                                        .formatted(failed.remedy(), cluster.state().specFile()))
+                        : failed;
             }
         }
         if (nodes.usable.isEmpty()) {
@@ -326,6 +331,17 @@ public record Nodes(
                 .filter(token ->
                         urls.stream()
                                 .anyMatch(url -> ids.contains(MemberId.ofBootstrap(url, token))));
+    }
+
+    /// Returns the nodes on which etcd is running with its data.
+    public List<String> running() throws IOException, InterruptedException {
+        var names = new ArrayList<String>();
+        for (var node : usable) {
+            if (node.shell().inUse()) {
+                names.add(node.name());
+            }
+        }
+        return names;
     }
 
     /// Returns the stopped units that have their data, if a majority of the nodes have theirs. The

@@ -3,6 +3,8 @@ package dev.quorate.restore.node;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
@@ -53,7 +55,9 @@ record OwnerCommands(Nodes nodes) {
 
     /// @param left the hosts that are no longer members
     /// @param placed the names of the hosts that have the restored data
-    List<String> afterRestore(List<HostSpec> left, List<String> placed)
+    /// @param before the members before the restore, as far as they are known
+    List<String> afterRestore(
+            List<HostSpec> left, List<String> placed, List<KnownMembers.Member> before)
             throws IOException, InterruptedException {
         var external = nodes.cluster().spec().external().orElseThrow();
         var commands = new ArrayList<String>();
@@ -79,7 +83,10 @@ record OwnerCommands(Nodes nodes) {
             }
         }
         if (!left.isEmpty()) {
-            commands.addAll(addBack(external.installation(), left));
+            commands.addAll(
+                    addBack(
+                            external.installation(),
+                            left.stream().map(host -> peer(host, before)).toList()));
             var targets = left.stream().flatMap(host -> host.ssh().stream()).toList();
             var name = nodes.cluster().name();
             var all =
@@ -100,7 +107,27 @@ record OwnerCommands(Nodes nodes) {
         return commands;
     }
 
-    private List<String> addBack(Installation installation, List<HostSpec> left) {
+    /// Returns the member that a host had, or else one like the others at the host's address.
+    private Peer peer(HostSpec host, List<KnownMembers.Member> before) {
+        var url = URI.create(nodes.usable().getFirst().member().peerUrl());
+        return before.stream()
+                .filter(member ->
+                        member.name().matches("[\\w.-]+")
+                                && member.peerUrls().getFirst().matches("[\\w.:/\\[\\]-]+"))
+                .filter(member ->
+                        Stream.concat(member.endpoint().stream(), member.peerUrls().stream())
+                                .anyMatch(at -> nodes.hostAt(at).equals(Optional.of(host.name()))))
+                .findFirst()
+                .map(member -> new Peer(member.name(), member.peerUrls().getFirst()))
+                .orElse(
+                        new Peer(
+                                host.name(),
+                                url.getScheme()
+                                        + "://"
+                                        + new Endpoint(host.address(), url.getPort())));
+    }
+
+    private List<String> addBack(Installation installation, List<Peer> left) {
         var first = nodes.usable().getFirst();
         var host = first.shell().host();
         if (first.runsApi()) {
@@ -109,7 +136,7 @@ record OwnerCommands(Nodes nodes) {
                             host,
                             "kubectl --kubeconfig /etc/kubernetes/admin.conf delete node "
                                     + left.stream()
-                                            .map(HostSpec::name)
+                                            .map(Peer::member)
                                             .collect(Collectors.joining(" "))),
                     ExternalNode.on(
                                     host,
@@ -124,15 +151,11 @@ record OwnerCommands(Nodes nodes) {
                         + " ignore_assert_errors=yes -e etcd_retries=10  # in Kubespray, once the"
                         + " new nodes are in the inventory and have no etcd data");
         }
-        var url = URI.create(first.member().peerUrl());
+
         return left.stream()
                 .map(node ->
-                        "quorate etcdctl -c %s -- member add %s --learner --peer-urls=%s://%s  # then start etcd on %2$s with an empty data directory and the printed settings\nquorate etcdctl -c %1$s -- member promote ID  # with the printed ID, once %2$s runs"
-                                .formatted(
-                                        nodes.cluster().name(),
-                                        node.name(),
-                                        url.getScheme(),
-                                        new Endpoint(node.address(), url.getPort())))
+                        "quorate etcdctl -c %s -- member add %s --learner --peer-urls=%s  # then start etcd on %2$s with an empty data directory and the printed settings\nquorate etcdctl -c %1$s -- member promote ID  # with the printed ID, once %2$s runs"
+                                .formatted(nodes.cluster().name(), node.member(), node.peerUrl()))
                 .flatMap(String::lines)
                 .toList();
     }

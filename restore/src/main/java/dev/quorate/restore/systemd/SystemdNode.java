@@ -27,7 +27,7 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
         var shell = new ExternalNode(host, stateRoot, cluster, "systemd.sh");
         var unit = EtcdUnit.parse(shell.call("inspect " + name, "describe", name));
         if (unit.get("LoadState").equals("not-found")) {
-            throw ErrorCode.UNIT_NOT_FOUND.error(
+            throw ErrorCode.NODE_EMPTY.error(
                     "node %s has no unit %s".formatted(host.name(), name),
                     "install etcd on %s as before, without starting it, or correct external.systemd.unit in the spec"
                             .formatted(host.name()));
@@ -69,6 +69,10 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
             EtcdUnit.require(
                     other.isEmpty(),
                     "is running on %s, which is not where its settings say".formatted(other));
+            var fixed = located.call("inspect " + name, "immovable");
+            EtcdUnit.require(
+                    fixed.isEmpty(),
+                    "uses %s, which is a symbolic link or a mount point".formatted(fixed));
             return new SystemdNode(located, EtcdUnit.member(settings, version.orElseThrow()), name);
         } catch (IllegalArgumentException unusable) {
             throw refusal(shell, name, "it " + unusable.getMessage());

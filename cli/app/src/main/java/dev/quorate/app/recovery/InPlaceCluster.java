@@ -17,6 +17,8 @@ import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.DataReplacement;
@@ -302,40 +304,58 @@ record InPlaceCluster(
                 .as(Failure.REFUSED);
     }
 
-    /// Returns whether half of the nodes or more have vanished from an external cluster. A node
-    /// that lost its data may then have bootstrapped an empty cluster, whose quorum means nothing.
-    boolean lostMembers() throws IOException {
-        int members = handle.knownMembers().members().size();
-        return members > 0 && 2 * members <= stored.accessibleHosts().size();
-    }
-
+    /// Refuses to recover a cluster that may be accepting writes.
+    ///
+    /// Nodes of an external cluster that lost their data can bootstrap an empty cluster. Its quorum
+    /// does not count if the operator names a member that is not part of it.
+    ///
     /// @param from the source that the operator has named
-    void requireNoQuorum(ClusterView view, Optional<String> from) throws IOException {
-        var denied =
-                view.probes().values().stream()
-                        .flatMap(probe -> probe.refusal().stream())
-                        .findFirst();
-        if (handle.isExternal() && view.answers().isEmpty() && denied.isPresent()) {
-            throw ErrorCode.QUORUM_UNCONFIRMED.error(
-                    "cannot tell whether cluster \"%s\" has quorum: %s"
-                            .formatted(handle.name(), denied.get().reason()),
-                    "quorate cluster status -c %s  # shows how to repair the access"
-                            .formatted(handle.name()));
-        }
-        if (QuorumStarter.hasQuorum(view)
-                && !(lostMembers()
-                        && from.filter(name -> !name.equals(RecoverySource.BACKUP)).isPresent())) {
-            throw refused(
-                    ErrorCode.NOT_APPLICABLE,
-                    "cluster \"%s\" has quorum, so there is nothing to recover",
-                    "quorate cluster status -c %1$s  # shows how to repair the other members\n"
-                        + "quorate restore plan -c %1$s --to-time now-15m  # if the data is wrong"
-                            + (lostMembers()
-                                    ? "\n"
-                                            + "quorate dr recover-quorum -c %1$s --from MEMBER"
-                                            + " --dry-run  # if a member that vanished from the"
-                                            + " member list has the data"
-                                    : ""));
+    void requireNoQuorum(ClusterView view, Optional<String> from)
+            throws IOException, InterruptedException {
+        var nodes =
+                target instanceof NodeTarget external
+                        ? Optional.of(external.nodes())
+                        : Optional.<Nodes>empty();
+        if (QuorumStarter.hasQuorum(view)) {
+            var serving =
+                    view.members().stream()
+                            .filter(MemberView::healthy)
+                            .map(at -> at.member().name())
+                            .toList();
+            var others =
+                    nodes.stream()
+                            .flatMap(all -> all.usable().stream())
+                            .map(node -> node.member().name())
+                            .filter(name -> !serving.contains(name))
+                            .toList();
+            if (from.filter(others::contains).isEmpty()) {
+                throw refused(
+                        ErrorCode.NOT_APPLICABLE,
+                        "cluster \"%s\" has quorum, so there is nothing to recover",
+                        "quorate cluster status -c %1$s  # shows how to repair the other members\n"
+                                + "quorate restore plan -c %1$s --to-time now-15m  # if the data is"
+                                + " wrong"
+                                + (others.isEmpty()
+                                        ? ""
+                                        : "\n"
+                                              + "quorate dr recover-quorum -c %1$s --from MEMBER"
+                                              + " --dry-run  # if the running members have started"
+                                              + " empty, and a stopped one has the data"));
+            }
+        } else if (nodes.isPresent()) {
+            var running = nodes.get().running();
+            if (2 * running.size() > nodes.get().hosts().size()
+                    && view.answers().stream().map(Answered::member).distinct().count()
+                            < running.size()) {
+                throw ErrorCode.QUORUM_UNCONFIRMED.error(
+                        "cannot tell whether cluster \"%s\" has quorum: etcd is running on %s, but does not respond to this machine%s"
+                                .formatted(
+                                        handle.name(),
+                                        String.join(", ", running),
+                                        view.endpointProblem()),
+                        "quorate cluster status -c %s  # then repair the connection, or stop etcd on those nodes"
+                                .formatted(handle.name()));
+            }
         }
     }
 

@@ -14,6 +14,7 @@ import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataTarget;
@@ -40,7 +41,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.LongStream;
 
 /// Plans the replacement of a cluster's data. The cluster keeps its name, CAs and repository.
 /// Restore, undo and quorum recovery differ only in how they choose the source.
@@ -307,16 +307,7 @@ public final class InPlacePlanner implements Closeable {
         }
         long revision = restore.point().revision();
         long served = ((RevisionBump.To) restore.options().bump()).served();
-        var state = cluster.handle().state();
-        long current =
-                LongStream.of(
-                                view.revision(),
-                                ArchiveWatermark.read(state)
-                                        .map(ArchiveWatermark::revision)
-                                        .orElse(0L),
-                                LatestBackup.read(state).map(LatestBackup::revision).orElse(0L))
-                        .max()
-                        .orElseThrow();
+        long current = Math.max(view.revision(), backedUpRevision(cluster.handle()));
         // The check is repeated if the restore starts over, when other hosts may be unreachable.
         var command =
                 cluster.options()
@@ -337,6 +328,13 @@ public final class InPlacePlanner implements Closeable {
                 notes,
                 Optional.of(source.preview()).filter(_ -> choice.selected().isEmpty()),
                 Optional.of(new Work(order, source, choice.from())));
+    }
+
+    /// Returns the highest revision that this manager has archived or backed up, or 0.
+    static long backedUpRevision(Cluster cluster) throws IOException {
+        return Math.max(
+                ArchiveWatermark.read(cluster.state()).map(ArchiveWatermark::revision).orElse(0L),
+                LatestBackup.read(cluster.state()).map(LatestBackup::revision).orElse(0L));
     }
 
     /// Runs the replacement, or resumes it.

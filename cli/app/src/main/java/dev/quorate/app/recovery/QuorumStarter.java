@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.Deadline;
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
@@ -112,6 +113,15 @@ public record QuorumStarter(
                     && (!steps.isEmpty() || 2 * view.answers().size() > view.voters().size())) {
                 Deadline.pause(Duration.ofSeconds(1));
                 view = cluster.observe(AppContext.PROBE_TIMEOUT);
+            }
+            long known = InPlacePlanner.backedUpRevision(cluster);
+            if (hasQuorum(view) && !steps.isEmpty() && view.revision() < known) {
+                throw ErrorCode.UNSAFE.error(
+                        "cluster \"%s\" has quorum again, but at revision %d, and the backups have revision %d"
+                                .formatted(cluster.name(), view.revision(), known),
+                        "The members were started.",
+                        "quorate backup window -c %s  # shows the points that can be restored"
+                                .formatted(cluster.name()));
             }
             return hasQuorum(view) && !steps.isEmpty()
                     ? Optional.of(

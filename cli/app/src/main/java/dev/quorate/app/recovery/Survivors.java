@@ -155,7 +155,8 @@ final class Survivors implements Closeable {
         }
         int members = ranked.isEmpty() ? 0 : ranked.getFirst().members().size();
         majority =
-                !cluster.lostMembers()
+                // The logs of an external cluster can be from one that has started empty.
+                (automatic || !cluster.handle().isExternal())
                         && 2
                                         * related.stream()
                                                 .filter(directory -> directory.log().complete())

@@ -98,6 +98,11 @@ public record ExternalNode(
                 .map("kubernetes"::equals);
     }
 
+    /// Returns whether an etcd is running on the data.
+    public boolean inUse() throws IOException, InterruptedException {
+        return !inspect("in_use").isEmpty();
+    }
+
     public long freeBytes() throws IOException, InterruptedException {
         return Long.parseLong(inspect("free_bytes"));
     }

@@ -40,12 +40,21 @@ mark() {
     echo "${found:--}"
 }
 
+# Prints a directory that a swap could not rename.
+immovable() {
+    for directory in "$data/member" "$data/member/snap" "${wal:-$data/member/wal}"; do
+        [ ! -L "$directory" ] && ! mountpoint -q "$directory" || { echo "$directory" && return; }
+    done
+}
+
+# Prints whether an etcd is running on the data. bbolt locks the database.
+in_use() {
+    [ -z "$(wal_head)" ] || [ ! -e "$data/member/snap/db" ] || flock -n "$data/member/snap/db" true || echo yes
+}
+
 # facts ETCD. Prints what runs, and each copy of the data with its incarnation and progress.
 facts() {
-    for directory in "$data/member" "$data/member/snap" "${wal:-$data/member/wal}"; do
-        [ ! -L "$directory" ] && ! mountpoint -q "$directory" ||
-            fail "$directory is a symbolic link or a mount point, so it cannot be replaced"
-    done
+    [ -z "$(immovable)" ] || fail "$(immovable) is a symbolic link or a mount point, so it cannot be replaced"
     ! enabled "$1" || echo enabled
     ! running "$1" || echo running
     cd "$data" 2>/dev/null || return 0
@@ -55,9 +64,10 @@ facts() {
     done
 }
 
-# progress WORD
+# progress WORD. etcd's user owns the directory, and could have put a link there.
 progress() {
-    echo "$1" >"$data/member/quorate-progress.partial"
+    rm -f "$data/member/quorate-progress.partial"
+    (set -C && echo "$1" >"$data/member/quorate-progress.partial")
     chown -h --reference="$data/member" "$data/member/quorate-progress.partial"
     sync "$data/member/quorate-progress.partial"
     mv -T "$data/member/quorate-progress.partial" "$data/member/quorate-progress"
@@ -89,12 +99,15 @@ stage() {
     done
     incoming=$data/quorate-staged-$1.partial
     mkdir "$incoming"
-    tar -xz --no-same-owner -C "$incoming"
-    (cd "$incoming" && printf %s "$2" | sha256sum --status -c) ||
-        fail "the uploaded files do not match their SHA-256 digests"
-    echo "$1" >"$incoming/member/quorate-incarnation"
-    chown -R "${owner:-$(stat -L -c %u:%g "$data")}" "$incoming"
-    [ -z "$wal" ] || mv -T "$incoming/member/wal" "$wal.quorate-staged-$1"
+    # etcd's user could replace the directory with a link, but not once it is the current one.
+    cd -P "$incoming"
+    [ -O . ] && [ -z "$(ls -A)" ] && [ .. -ef "$data" ] || fail "$incoming was replaced"
+    tar -xz --no-same-owner
+    printf %s "$2" | sha256sum --status -c || fail "the uploaded files do not match their SHA-256 digests"
+    echo "$1" >member/quorate-incarnation
+    chown -R "${owner:-$(stat -L -c %u:%g "$data")}" member
+    [ -z "$wal" ] || mv -T member/wal "$wal.quorate-staged-$1"
+    chown --reference=member .
     find "$incoming" ${wal:+"$wal.quorate-staged-$1"} -exec sync {} +
     [ -z "$wal" ] || sync "${wal%/*}/"
     mv -T "$incoming" "$data/quorate-staged-$1"
@@ -119,7 +132,7 @@ swap() {
     fi
     if [ -d "$data/member" ]; then
         quarantine=$data/quarantine-$3
-        [ ! -e "$quarantine/member" ] || quarantine=$quarantine.$(date +%s)
+        [ ! -e "$quarantine/member" ] && [ ! -L "$quarantine" ] || quarantine=$quarantine.$(date +%s)
         mkdir -p "$quarantine"
         mv -T "$data/member" "$quarantine/member"
         sync "$quarantine" "$data"

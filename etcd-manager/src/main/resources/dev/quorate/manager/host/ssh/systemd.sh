@@ -52,8 +52,9 @@ enabled() {
     [ ! -e "$(block "$1")" ] && active "$1"
 }
 
+# The drop-in has no effect before systemd has read it.
 running() {
-    [ ! -e "$(block "$1")" ] || active "$1"
+    [ ! -e "$(block "$1")" ] || ! property "$1" DropInPaths | grep -qF "$(block "$1")" || active "$1"
 }
 
 # stop_etcd UNIT. Units that require etcd, such as Patroni's, keep running.
@@ -63,7 +64,8 @@ stop_etcd() {
     [ -d "${file%/*}" ] || install -d "${file%/*}"
     cat >"$file.partial" <<EOF
 # Quorate is replacing the data of this member, and removes this file afterward. To see how to resume the restore, run
-# "quorate cluster status". Starting etcd now could mix old and restored members.
+# "quorate cluster status". Starting etcd now could mix old and restored members. If the restore has
+# finished without this node, empty etcd's data directory, delete this file, and add the node as a new member.
 [Unit]
 AssertPathExists=!$file
 EOF
