@@ -128,7 +128,13 @@ public class KubeadmRebuildIT {
                 .contains("encrypted for the escrow recipient", "--identity");
         h1.succeed("hostname other");
         assertThat(run(next, latest + identity).err()).contains("hostnamectl set-hostname h1");
-        h1.succeed("hostname h1; mkdir -p %1$s; echo foreign >%1$sca.crt".formatted(PKI));
+        h1.succeed(
+                "hostname h1; mkdir -p /etc/kubernetes; echo '  certificate-authority-data:"
+                        + " b3RoZXI=' >/etc/kubernetes/kubelet.conf");
+        assertThat(run(next, latest + identity).err()).contains("has joined another cluster");
+        h1.succeed(
+                "rm /etc/kubernetes/kubelet.conf; mkdir -p %1$s; echo foreign >%1$sca.crt"
+                        .formatted(PKI));
         var listing = "find /etc/kubernetes /var/lib/etcd 2>&1 || true";
         var before = h1.succeed(listing);
 

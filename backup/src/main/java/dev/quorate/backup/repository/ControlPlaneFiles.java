@@ -11,6 +11,7 @@ import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.SmallObject;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.Versioned;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -38,6 +39,9 @@ import java.util.zip.GZIPOutputStream;
 
 /// Writes and reads the saved files of a cluster's control plane nodes. Each node has its own
 /// versions, because a manager cannot decrypt the earlier files of a node that is unreachable.
+///
+/// Versions are never deleted. They are small, and a new backup can have a Secret that only an old
+/// key decrypts.
 public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
     /// In base64, this fits into a document.
     private static final int ENCRYPTED_BYTES_MAX = 700 << 10;
@@ -80,8 +84,8 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
         }
     }
 
-    /// Returns the versions of all nodes, oldest first. Objects that are invalid, misplaced or not
-    /// signed by the trusted key are left out.
+    /// Returns the versions of all nodes, oldest first. Objects that are unreadable, invalid,
+    /// misplaced or not signed by the trusted key are left out.
     public List<Version> versions(VerifyingKey trusted) throws IOException {
         var versions = new ArrayList<Version>();
         try (var listed = store.list(layout.controlPlaneFiles())) {
@@ -92,8 +96,9 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
                     if (version.key().equals(object.key())) {
                         versions.add(version);
                     }
-                } catch (NoSuchFileException | DocumentException _) {
-                    // Verification reports an untrusted object.
+                } catch (NoSuchFileException | UnreadableException | DocumentException _) {
+                    // Verification reports it. If it was a node's newest, the files are saved
+                    // again.
                 }
             }
         }
@@ -112,7 +117,11 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
     /// last one until then, and the next, because a key may have been used before it was saved.
     ///
     /// @param nodes the current nodes. Former ones count only if none of these is old enough.
+    /// @param time the epoch if it is unknown, so that every version may be needed
     public static List<Version> neededAt(List<Version> versions, List<String> nodes, Instant time) {
+        if (time.equals(Instant.EPOCH)) {
+            return versions;
+        }
         var covered =
                 versions.stream()
                         .anyMatch(at -> nodes.contains(at.node()) && !at.savedAt().isAfter(time));
@@ -129,19 +138,6 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
             }
         }
         return Stream.concat(until.values().stream(), after.values().stream()).toList();
-    }
-
-    /// Deletes the versions that were replaced before the oldest backup was taken.
-    public void prune(VerifyingKey trusted, Instant oldestBackup, SnapshotUploader.Gate before)
-            throws IOException, InterruptedException {
-        var previous = new TreeMap<String, Version>();
-        for (var version : versions(trusted)) {
-            var replaced = previous.put(version.node(), version);
-            if (replaced != null && version.savedAt().isBefore(oldestBackup)) {
-                before.pass();
-                store.delete(replaced.key());
-            }
-        }
     }
 
     /// Stores a new version, unless the node's newest one has the same files and recipients.

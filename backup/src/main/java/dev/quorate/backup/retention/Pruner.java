@@ -63,7 +63,6 @@ public final class Pruner {
     private final InstantSource clock;
     private Optional<StoredClusterState> state = Optional.empty();
     private Optional<Path> scratch = Optional.empty();
-    private boolean controlPlaneFiles;
 
     public Pruner(
             BackupRepository backups,
@@ -89,12 +88,6 @@ public final class Pruner {
     /// @param directory the scratch directory for verifying the objects that replace a snapshot
     public Pruner thinningIn(Path directory) {
         scratch = Optional.of(directory);
-        return this;
-    }
-
-    /// Also removes the control plane files that no backup needs, if this manager saves them.
-    public Pruner withControlPlaneFiles(boolean saved) {
-        controlPlaneFiles = saved;
         return this;
     }
 
@@ -256,15 +249,6 @@ public final class Pruner {
         }
         var removed = removal.remove(expired);
         var segments = removal.remove(log, plan.log().removed());
-        var oldest =
-                plan.catalogEntries().values().stream()
-                        .map(Backup::manifest)
-                        .filter(manifest -> !removed.contains(manifest))
-                        .map(Manifest::takenAt)
-                        .min(Comparator.naturalOrder());
-        if (controlPlaneFiles && oldest.isPresent()) {
-            backups.controlPlaneFiles().prune(key.verifyingKey(), oldest.get(), before);
-        }
         long orphanBytes = 0;
         for (var orphan : plan.orphans()) {
             before.pass();

@@ -106,17 +106,12 @@ public class ControlPlaneFilesTest {
     }
 
     @Test
-    void prunesOnlyVersionsThatWereReplacedBeforeTheOldestBackup() throws Exception {
-        save("h2", "a", 1);
+    void dataOfUnknownAgeMayNeedEveryVersion() throws Exception {
         for (int second = 10; second <= 30; second += 10) {
             save("h1", "v" + second, second);
         }
 
-        saved.prune(KEY.verifyingKey(), Instant.ofEpochSecond(25), () -> {});
-
-        assertThat(versions())
-                .extracting(at -> at.savedAt().getEpochSecond())
-                .containsExactly(1L, 20L, 30L);
+        assertThat(ControlPlaneFiles.neededAt(versions(), List.of("h1"), Instant.EPOCH)).hasSize(3);
     }
 
     @Test

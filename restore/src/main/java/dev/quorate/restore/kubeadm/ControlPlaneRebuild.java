@@ -18,6 +18,7 @@ import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.ExternalSteps;
 
 import org.jspecify.annotations.Nullable;
 
@@ -150,12 +151,24 @@ public final class ControlPlaneRebuild {
                 if (own != null && merged != null) {
                     wanted.put(path, own.withText(merged));
                     notes.add(
-                            "Retired keys that this point may need are added to %s, for decryption only. Rewrite all Secrets before you remove them again."
+                            "Retired keys and providers that this point may need are added to %s, for reading only. Rewrite all Secrets before you remove them again."
                                     .formatted(path));
                 }
             }
         }
         var found = access.read(wanted.keySet());
+        var joined =
+                found.text(KubeadmNode.KUBELET_CONFIG)
+                        .flatMap(text -> KubeadmNode.embedded(text, "certificate-authority"));
+        if (joined.isPresent()
+                && !joined.equals(
+                        files.text(KubeadmNode.KUBELET_CONFIG)
+                                .flatMap(text ->
+                                        KubeadmNode.embedded(text, "certificate-authority")))) {
+            throw ExternalSteps.wrongHosts(
+                    cluster,
+                    "the kubelet on node %s has joined another cluster".formatted(node.name()));
+        }
         wanted.entrySet().removeIf(at -> found.has(at.getKey(), at.getValue()));
         var change = new NodeFiles(wanted);
         var replaced = change.files().stream().filter(found.files()::contains).toList();

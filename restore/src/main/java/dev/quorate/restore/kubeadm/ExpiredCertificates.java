@@ -24,7 +24,7 @@ record ExpiredCertificates(List<String> names, List<String> commands, boolean bl
     private static final Pattern RENEWABLE =
             Pattern.compile(
                     "/etc/kubernetes/(?:pki/(apiserver(?:-kubelet-client|-etcd-client)?|front-proxy-client|etcd/(?:server|peer|healthcheck-client))\\.crt|((?:admin|super-admin|controller-manager|scheduler)\\.conf))");
-    private static final String KUBELET = "/etc/kubernetes/kubelet.conf";
+    private static final String KUBELET = KubeadmNode.KUBELET_CONFIG;
 
     static ExpiredCertificates of(KubeadmNode node, NodeFiles files, Instant now) {
         var names = new ArrayList<String>();

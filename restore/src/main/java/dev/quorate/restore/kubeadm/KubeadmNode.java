@@ -40,6 +40,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     /// The directory that has the manifests while their pods are stopped.
     public static final String STOPPED = MANIFESTS + "/.quorate-stopped";
 
+    static final String KUBELET_CONFIG = "/etc/kubernetes/kubelet.conf";
     static final String STOPPED_ETCD = STOPPED + "/etcd.yaml";
 
     private static final List<String> COMPONENTS =

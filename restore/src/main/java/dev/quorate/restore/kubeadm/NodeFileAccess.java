@@ -17,7 +17,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -43,7 +42,11 @@ public record NodeFileAccess(ExternalNode shell) {
         }
         var etcd = KubeadmNode.check(shell.host(), manifests);
         KubeadmNode.requireCa(cluster, shell.host(), etcd, files.text(etcd.caFile()).orElse(""));
-        var required = new ArrayList<>(List.of("/etc/kubernetes/kubelet.conf"));
+        var required = new ArrayList<String>();
+        // The kubelet of an external etcd runs without an API server.
+        if (manifests.containsKey(MANIFESTS + "/kube-apiserver.yaml")) {
+            required.add(KubeadmNode.KUBELET_CONFIG);
+        }
         pods(files).forEach(pod -> required.addAll(pod.flagPaths(".*(file|config)")));
         for (var path : required) {
             if (files.text(path).isEmpty()) {

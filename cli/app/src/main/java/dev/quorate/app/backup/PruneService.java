@@ -133,7 +133,6 @@ public record PruneService(InstantSource clock, BackupScope scope) {
     private Pruner pruner(RetentionPolicy policy) throws IOException {
         var cluster = scope.cluster().orElseThrow();
         return new Pruner(scope.repository(), scope.log(), cluster.pki().signer(), policy, clock)
-                .withControlPlaneFiles(ControlPlaneBackup.enabled(cluster.spec()))
                 .thinningIn(cluster.state().scratch());
     }
 }

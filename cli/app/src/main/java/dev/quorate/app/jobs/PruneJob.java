@@ -2,9 +2,10 @@ package dev.quorate.app.jobs;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.schedule.Job;
+import dev.quorate.backup.schedule.Job.Outcome;
+import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
@@ -27,7 +28,6 @@ record PruneJob(ManagerState managerState, InstantSource clock) implements Job {
                                     ClusterStore.retention(cluster),
                                     clock)
                             .recordingIn(cluster.state())
-                            .withControlPlaneFiles(ControlPlaneBackup.enabled(cluster.spec()))
                             .thinningIn(cluster.state().scratch());
             task.begin().begin();
             var done = pruner.run(task::checkLockAndYield);

@@ -277,14 +277,18 @@ public final class InPlacePlanner implements Closeable {
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version));
-        // The age of a snapshot file's data is unknown.
+        // The age of a snapshot file's data is unknown. An undo returns to the start of the last
+        // restore.
         var point = restore.point();
         var time =
                 request.arguments().startsWith("file ")
+                                || (request.kind() == Request.Kind.UNDO && cluster.restoring())
                         ? Instant.EPOCH
-                        : point.time()
-                                .map(RevisionTime::notBefore)
-                                .orElse(point.chain().base().manifest().takenAt());
+                        : request.kind() == Request.Kind.UNDO
+                                ? record.inPlace().orElseThrow().at()
+                                : point.time()
+                                        .map(RevisionTime::notBefore)
+                                        .orElse(point.chain().base().manifest().takenAt());
         notes.addAll(cluster.planFiles(Optional.of(time)));
         if (cluster.restoring()) {
             notes.add(
