@@ -245,7 +245,13 @@ class SystemdRestoreIT {
         node(2).start();
         etcd.awaitHealthy(node(1));
         put(1, "superseded");
-        assertThat(run("cluster status prod").out()).contains("1/1 healthy");
+        var status =
+                await().atMost(DEADLINE)
+                        .until(() -> run("cluster status prod"), run -> run.exitCode() != 0);
+        assertThat(status.out())
+                .contains("1/1 healthy")
+                .containsIgnoringWhitespaces("data from before the recovery");
+        assertThat(status.err()).contains("sudo systemctl disable --now etcd.service");
 
         // A later restore must not return to the IDs that the old members know.
         run(LATEST).expect(0);

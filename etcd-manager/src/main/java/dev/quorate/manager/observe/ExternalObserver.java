@@ -38,6 +38,11 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
     /// (`server/proxy/grpcproxy/cluster.go`, 3.6).
     public static final String PROXY = " is a gRPC proxy, which hides the cluster's members";
 
+    /// Follows the URL of a member that a restore has left out.
+    public static final String SUPERSEDED =
+            " is running with the data from before the recovery; writes to it are not in the"
+                    + " cluster or its backups";
+
     /// `NAME-ORDINAL.SERVICE`, or the same with the namespace and `svc`.
     private static final Pattern POD_NAME =
             Pattern.compile("([^.]+-)\\d+(\\.[^.]+(\\.[^.]+\\.svc(\\..+)?)?)");
@@ -91,6 +96,17 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                 ofCluster(
                         probe(new Probes(etcd.etcd(), Duration.ZERO), untried, deadline),
                         clusterId));
+        var leftOut =
+                known.former(true)
+                        .map(URI::create)
+                        .filter(url -> endpoints.stream().noneMatch(at -> at.url().equals(url)));
+        // These are usually off, so they get little time.
+        for (var at :
+                probe(new Probes(etcd.etcd(), Duration.ZERO), leftOut, Duration.ofSeconds(1))) {
+            if (at.answered().filter(status -> status.clusterId() != clusterId).isPresent()) {
+                endpoints.add(new EndpointView(at.url(), new NoResponse(at.url() + SUPERSEDED)));
+            }
+        }
         var members =
                 membership.get().members().stream()
                         .map(member -> view(member, endpoints, known))
@@ -103,7 +119,7 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
         var earlier =
                 Stream.concat(
                         known.members().stream().flatMap(member -> member.endpoint().stream()),
-                        known.former().stream().map(KnownMembers.Former::endpoint));
+                        known.former(false));
         return Stream.concat(seeds.stream(), earlier.map(URI::create));
     }
 
@@ -136,7 +152,8 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
             gone.stream()
                     .flatMap(old -> old.endpoint().stream())
                     .forEach(url ->
-                            former.add(new KnownMembers.Former(url, now.plus(FORMER_PERIOD))));
+                            former.add(
+                                    new KnownMembers.Former(url, now.plus(FORMER_PERIOD), false)));
         }
         return former;
     }

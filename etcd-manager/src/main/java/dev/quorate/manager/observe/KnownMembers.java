@@ -3,9 +3,11 @@ package dev.quorate.manager.observe;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.net.URI;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The members of an external cluster as last observed. They let Quorate find the cluster after the
 /// members behind the spec's endpoints were removed, and name them while the cluster is down.
@@ -28,7 +30,8 @@ public record KnownMembers(
     /// cluster, and only briefly down.
     ///
     /// @param until the time after which the endpoint is no longer probed
-    public record Former(String endpoint, Instant until) {}
+    /// @param superseded whether a restore has left the member out, so that it is never the cluster
+    public record Former(String endpoint, Instant until, boolean superseded) {}
 
     /// @param endpoint the URL at which the member last responded; empty if it never has
     /// @param version the etcd version that the member last reported
@@ -41,6 +44,21 @@ public record KnownMembers(
         public Member {
             peerUrls = List.copyOf(peerUrls);
         }
+    }
+
+    /// Returns the record after a restore has left out the members at some endpoints.
+    public static KnownMembers without(List<URI> seeds, List<String> endpoints, Instant now) {
+        var former =
+                endpoints.stream()
+                        .map(url -> new Former(url, now.plus(Duration.ofDays(30)), true))
+                        .toList();
+        return new KnownMembers(
+                FORMAT, seeds.stream().map(URI::toString).toList(), 0, List.of(), former);
+    }
+
+    /// Returns the endpoints of the former members of one kind.
+    public Stream<String> former(boolean superseded) {
+        return former.stream().filter(old -> old.superseded() == superseded).map(Former::endpoint);
     }
 
     /// Returns this record if it was made with these endpoints, and otherwise [#NONE].

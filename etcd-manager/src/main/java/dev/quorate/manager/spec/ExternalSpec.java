@@ -113,6 +113,13 @@ public record ExternalSpec(
         return Optional.of(unit.orElse("etcd.service")).filter(_ -> installation.usesSystemd());
     }
 
+    /// Returns the command that keeps etcd from running on a node, also after a reboot.
+    public String stopCommand() {
+        return systemdUnit()
+                .map("systemctl disable --now "::concat)
+                .orElse("sh -c 'mv /etc/kubernetes/manifests/*.yaml /etc/kubernetes/'");
+    }
+
     /// Returns whether Quorate can replace the data of this installation, if the spec has its
     /// hosts.
     public boolean restorableOnHosts() {

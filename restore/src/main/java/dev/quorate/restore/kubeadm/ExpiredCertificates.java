@@ -71,7 +71,7 @@ record ExpiredCertificates(List<String> names, List<String> commands, boolean bl
         return KubeadmNode.embedded(text, "client-certificate")
                 .or(() ->
                         KubeadmNode.setting(text, "client-certificate")
-                                .map(files.entries()::get)
+                                .map(name -> files.entries().get(name))
                                 .flatMap(file ->
                                         file.link().isEmpty()
                                                 ? Optional.of(file.text())

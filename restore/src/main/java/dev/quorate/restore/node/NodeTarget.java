@@ -70,6 +70,7 @@ public final class NodeTarget implements DataTarget {
     private final Nodes nodes;
     private final ManagedTarget.Options options;
     private final ExternalSteps steps;
+    private final InstantSource clock;
     private final Step start;
     private final boolean api;
 
@@ -82,6 +83,7 @@ public final class NodeTarget implements DataTarget {
         this.cluster = nodes.cluster();
         this.nodes = nodes;
         this.options = options;
+        this.clock = clock;
         this.steps = new ExternalSteps(cluster, options, clock, notes);
         this.start = nodes.usable().getFirst() instanceof SystemdNode ? START_UNITS : START_PODS;
         this.api = nodes.usable().stream().anyMatch(EtcdNode::runsApi);
@@ -326,6 +328,16 @@ public final class NodeTarget implements DataTarget {
                                                     + new Endpoint(
                                                             host.address(), first.getPort()))));
         }
+        var watched =
+                Stream.of(
+                                known.stream().flatMap(member -> member.endpoint().stream()),
+                                external.endpoints().stream().map(URI::toString),
+                                cluster.knownMembers().former().stream()
+                                        .map(KnownMembers.Former::endpoint))
+                        .flatMap(urls -> urls)
+                        .filter(url -> nodes.hostAt(url).filter(placed::contains).isEmpty())
+                        .distinct()
+                        .toList();
         lock.check();
         before = known;
         cluster.write(
@@ -333,7 +345,8 @@ public final class NodeTarget implements DataTarget {
                         spec.name(),
                         external.withHosts(kept).withEndpoints(List.copyOf(endpoints)),
                         spec.policies()));
-        cluster.state().write(KnownMembers.NONE);
+        cluster.state()
+                .write(KnownMembers.without(List.copyOf(endpoints), watched, clock.instant()));
     }
 
     @Override

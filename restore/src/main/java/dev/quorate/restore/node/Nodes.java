@@ -9,7 +9,6 @@ import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
@@ -250,10 +249,7 @@ public record Nodes(
 
     /// Returns the endpoints of vanished members that are on none of the hosts.
     List<String> vanished() throws IOException {
-        return cluster.knownMembers().former().stream()
-                .map(KnownMembers.Former::endpoint)
-                .filter(url -> hostAt(url).isEmpty())
-                .toList();
+        return cluster.knownMembers().former(false).filter(url -> hostAt(url).isEmpty()).toList();
     }
 
     Optional<String> hostAt(String url) {

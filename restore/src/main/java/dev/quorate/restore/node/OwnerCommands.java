@@ -83,6 +83,13 @@ record OwnerCommands(Nodes nodes) {
             }
         }
         if (!left.isEmpty()) {
+            commands.add(
+                    "sudo %s  # at once on %s, if they return with their old data"
+                            .formatted(
+                                    external.stopCommand(),
+                                    left.stream()
+                                            .map(HostSpec::name)
+                                            .collect(Collectors.joining(", "))));
             commands.addAll(
                     addBack(
                             external.installation(),
@@ -154,7 +161,7 @@ record OwnerCommands(Nodes nodes) {
 
         return left.stream()
                 .map(node ->
-                        "quorate etcdctl -c %s -- member add %s --learner --peer-urls=%s  # then start etcd on %2$s with an empty data directory and the printed settings\nquorate etcdctl -c %1$s -- member promote ID  # with the printed ID, once %2$s runs"
+                        "quorate etcdctl -c %s -- member add %s --learner --peer-urls=%s  # then enable and start etcd on %2$s with an empty data directory and the printed settings\nquorate etcdctl -c %1$s -- member promote ID  # with the printed ID, once %2$s runs"
                                 .formatted(nodes.cluster().name(), node.member(), node.peerUrl()))
                 .flatMap(String::lines)
                 .toList();

@@ -7,6 +7,7 @@ import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.plan.RestoreSuggestion;
@@ -131,6 +132,19 @@ final class Availability {
                                                     Text.count(quorum.voters(), "voter"),
                                                     managed.members()))
                             .withRemedy(repair));
+        }
+        for (var endpoint : view.endpoints()) {
+            if (endpoint.probe() instanceof ProbeResult.NoResponse(var reason, var _)
+                    && reason.endsWith(ExternalObserver.SUPERSEDED)) {
+                var host = endpoint.url().getHost();
+                conditions.add(
+                        Condition.of(Type.MEMBER_UNHEALTHY, host, "etcd at " + reason)
+                                .withRemedy(
+                                        "sudo %s  # on %s"
+                                                .formatted(
+                                                        spec.external().orElseThrow().stopCommand(),
+                                                        host)));
+            }
         }
         int hosts = external ? spec.accessibleHosts().size() : 0;
         if (view.membership().isPresent() && 2 * view.members().size() <= hosts) {
