@@ -187,15 +187,15 @@ public final class ControlPlaneRebuild {
         if (!expired.names().isEmpty()) {
             renewals.addAll(expired.blocking() ? expired.commands() : List.of());
             notes.add(
-                    "These certificates of node %s have expired: %s. %s\n%s"
+                    "These certificates of node %s have expired: %s. %s"
                             .formatted(
                                     node.name(),
                                     String.join(", ", expired.names()),
                                     expired.blocking()
                                             ? "The restore ends after it has written the files."
                                                     + " Then renew them, and run it again:"
-                                            : "Renew them after the restore:",
-                                    String.join("\n", expired.commands())));
+                                            : "Renew them after the restore:"));
+            notes.addAll(expired.commands());
         }
     }
 
