@@ -115,6 +115,8 @@ class AdoptionIT {
             var saved = quorate.stateRoot().resolve("clusters/prod/password");
             assertThat(filesContaining(ExternalEtcd.PASSWORD, quorate.stateRoot(), store))
                     .containsExactly(saved);
+            quorate.succeed("etcdctl", "-c", "prod", "--", "put", "key", "changed");
+            assertThat(etcd.etcdctl("get", "key")).contains("changed");
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(saved)))
                     .isEqualTo("rw-------");
             quorate.succeed("dr", "drill", "-c", "prod");

@@ -9,6 +9,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -48,6 +49,12 @@ public final class EtcdctlCommand extends BaseCommand {
                     .keySet()
                     .removeIf(name -> name.matches("ETCDCTL_.*|(?i)https?_proxy"));
             etcdctl.environment().putAll(services().clusters().etcdctlVariables(cluster));
+            var login = cluster.credentials().login();
+            if (login.isPresent()
+                    && arguments.stream().noneMatch(word -> word.matches("--user(=.*)?"))) {
+                var password = Files.readString(login.get().passwordFile()).lines().findFirst();
+                etcdctl.environment().put("ETCDCTL_PASSWORD", password.orElse(""));
+            }
         }
         // etcdctl refuses a flag that is also set in the environment.
         for (var argument : arguments) {

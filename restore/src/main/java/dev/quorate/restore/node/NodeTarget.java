@@ -29,7 +29,6 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.external.ExternalSteps.Step;
-import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.systemd.SystemdNode;
 
 import java.io.IOException;
@@ -124,11 +123,10 @@ public final class NodeTarget implements DataTarget {
                         : "Quorate stops and starts only etcd, not its clients.");
         new OwnerCommands(nodes).stopApi().ifPresent(notes::add);
         if (view.membership().isEmpty()
-                && nodes.usable().stream()
-                        .noneMatch(node -> node instanceof KubeadmNode at && at.empty())
+                && 2 * nodes.running().size() > nodes.hosts().size()
                 && cluster.record().state() != ClusterRecord.State.RESTORING) {
             notes.add(
-                    "etcd does not respond to this machine. If it is running, repair the connection"
+                    "etcd is running, but does not respond to this machine. Repair the connection"
                             + " first: "
                             + (api ? "the API servers start" : "the restore finishes")
                             + " only after Quorate has verified the restored etcd.");

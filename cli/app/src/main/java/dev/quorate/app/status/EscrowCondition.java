@@ -22,6 +22,8 @@ import java.util.Optional;
 
 /// Reports a missing or outdated escrow, without contacting the backup store.
 final class EscrowCondition {
+    private static final String UNREAD = "this manager has not read the control plane files yet";
+
     private EscrowCondition() {}
 
     /// Advises the escrow if the members' TLS fails although the certificates in the state are
@@ -81,10 +83,7 @@ final class EscrowCondition {
                         ControlPlaneBackup.LastCheck.file(state)
                                 .readIfValid()
                                 .map(last -> last.problems().stream().findFirst())
-                                .orElse(
-                                        Optional.of(
-                                                "this manager has not read the control plane files"
-                                                        + " yet"));
+                                .orElse(Optional.of(UNREAD));
             }
             // The daemon uploads the escrow within seconds, and an operation does when it ends.
             if (failure.isEmpty()
@@ -96,7 +95,10 @@ final class EscrowCondition {
             return Optional.of(
                     Condition.of(
                                     Type.ESCROW_OUTDATED,
-                                    "the escrow is outdated" + failure.map(": "::concat).orElse(""))
+                                    (failure.equals(Optional.of(UNREAD))
+                                                    ? "the escrow may be outdated"
+                                                    : "the escrow is outdated")
+                                            + failure.map(": "::concat).orElse(""))
                             .withRemedy(
                                     "quorate backup now -c %s  # also uploads the escrow"
                                             .formatted(spec.name())));
