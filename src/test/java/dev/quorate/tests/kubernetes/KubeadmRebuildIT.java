@@ -215,7 +215,7 @@ public class KubeadmRebuildIT {
                                     node, "get", "secrets", "-o", "jsonpath={.items[*].data.name}"))
                     .isEqualTo("ZWFybHk=");
         }
-        assertThat(kubernetes.etcdctl(h1, "get", "/registry/secrets/default/early"))
+        assertThat(kubernetes.etcdctl(h1, "get", "/registry/secrets/default/early", "-w", "fields"))
                 .contains("aescbc:v1:key1:");
         kubernetes.kubectl(h1, "wait", "--for=condition=Ready", "node/h2", "--timeout", "3m");
     }

@@ -25,8 +25,10 @@ import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -38,6 +40,7 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -56,7 +59,7 @@ public final class Cluster implements AutoCloseable {
     private final Hosts hosts;
     private final Clock clock;
     private final ClusterContext context;
-    private final ClusterObserver observer;
+    private volatile ClusterObserver observer;
 
     /// The connection settings of an external cluster at the time it was opened.
     private final Optional<ExternalSpec> external;
@@ -280,6 +283,18 @@ public final class Cluster implements AutoCloseable {
     public void write(ClusterSpec spec) throws IOException {
         managerState.sharing().requireSafe(spec);
         state.write(spec);
+    }
+
+    /// Replaces the hosts and endpoints of an external cluster, also for this handle.
+    ///
+    /// @param leftOut the endpoints of the members that a restore leaves out
+    public void narrow(List<HostSpec> hosts, List<URI> endpoints, List<String> leftOut)
+            throws IOException {
+        var spec = spec();
+        var access = spec.external().orElseThrow().withHosts(hosts).withEndpoints(endpoints);
+        write(new AdoptedSpec(spec.name(), access, spec.policies()));
+        state.write(KnownMembers.without(endpoints, leftOut, clock.instant()));
+        observer = new ClusterObserver(context, state, Optional.of(access));
     }
 
     public ExpectedOwner owner() throws IOException {

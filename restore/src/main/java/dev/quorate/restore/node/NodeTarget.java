@@ -22,7 +22,6 @@ import dev.quorate.manager.replace.DataSource;
 import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.TargetReport;
-import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -69,7 +68,7 @@ public final class NodeTarget implements DataTarget {
     private final Nodes nodes;
     private final ManagedTarget.Options options;
     private final ExternalSteps steps;
-    private final InstantSource clock;
+
     private final Step start;
     private final boolean api;
 
@@ -82,7 +81,7 @@ public final class NodeTarget implements DataTarget {
         this.cluster = nodes.cluster();
         this.nodes = nodes;
         this.options = options;
-        this.clock = clock;
+
         this.steps = new ExternalSteps(cluster, options, clock, notes);
         this.start = nodes.usable().getFirst() instanceof SystemdNode ? START_UNITS : START_PODS;
         this.api = nodes.usable().stream().anyMatch(EtcdNode::runsApi);
@@ -298,8 +297,7 @@ public final class NodeTarget implements DataTarget {
     /// Removes the nodes that are left out from the spec, with their endpoints, before any restored
     /// member starts. Together they could return with a quorum, and be taken for the cluster.
     private void dropOmitted(Intent.Restore request, HeldLock lock) throws IOException {
-        var spec = cluster.spec();
-        var external = spec.external().orElseThrow();
+        var external = cluster.spec().external().orElseThrow();
         var placed = request.placements().stream().map(Intent.Placement::host).toList();
         var kept = external.hosts().stream().filter(host -> placed.contains(host.name())).toList();
         var known = cluster.knownMembers().members();
@@ -338,13 +336,7 @@ public final class NodeTarget implements DataTarget {
                         .toList();
         lock.check();
         before = known;
-        cluster.write(
-                new AdoptedSpec(
-                        spec.name(),
-                        external.withHosts(kept).withEndpoints(List.copyOf(endpoints)),
-                        spec.policies()));
-        cluster.state()
-                .write(KnownMembers.without(List.copyOf(endpoints), watched, clock.instant()));
+        cluster.narrow(kept, List.copyOf(endpoints), watched);
     }
 
     @Override

@@ -108,8 +108,9 @@ record OwnerCommands(Nodes nodes) {
                             .map(file -> " --ssh-key " + ShellText.quoted(file.toString()))
                             .orElse("");
             commands.add(
-                    "quorate cluster adopt %s %s  # when they have joined, adds them to the spec again"
-                            .formatted(name, SshTarget.option(all) + key));
+                    "quorate cluster adopt %s --ssh %s  # when they have joined, adds them to the spec again"
+                            .formatted(
+                                    name, SshTarget.option(all).replaceFirst("^--ssh ", "") + key));
         }
         return commands;
     }
