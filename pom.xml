@@ -358,10 +358,7 @@
                     <version>3.5.6</version>
                     <configuration>
                         <forkCount>${tests.forks}</forkCount>
-                        <!-- The fork number gives each JVM its own ports. In systemPropertyVariables it is empty. -->
-                        <argLine>
-                            ${test.jvm.arguments} ${unit.jvm.arguments} -Dquorate.fork=${surefire.forkNumber}
-                        </argLine>
+                        <argLine>${test.jvm.arguments} ${unit.jvm.arguments}</argLine>
                         <trimStackTrace>false</trimStackTrace>
                         <runOrder>${tests.order}</runOrder>
                         <excludedGroups>${tests.excluded}</excludedGroups>

@@ -139,6 +139,14 @@
                 </property>
             </activation>
             <dependencies>
+                <!-- Ports for tests. -->
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-etcd-manager</artifactId>
+                    <version>${project.version}</version>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
                 <!-- A state directory and sample records for tests. -->
                 <dependency>
                     <groupId>dev.quorate</groupId>

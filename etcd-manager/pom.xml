@@ -204,6 +204,7 @@
                                 <include>dev/quorate/manager/simulation/**</include>
                                 <include>dev/quorate/manager/host/HostContract*</include>
                                 <include>dev/quorate/manager/host/local/FakeMember*</include>
+                                <include>dev/quorate/manager/spec/local/TestPorts*</include>
                             </includes>
                         </configuration>
                     </execution>

@@ -87,4 +87,26 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <!-- The launcher builds without tests, and the test jars do not exist in such a build. -->
+        <profile>
+            <id>tests</id>
+            <activation>
+                <property>
+                    <name>!maven.test.skip</name>
+                </property>
+            </activation>
+            <dependencies>
+                <!-- Ports for tests. -->
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-etcd-manager</artifactId>
+                    <version>${project.version}</version>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+            </dependencies>
+        </profile>
+    </profiles>
 </project>

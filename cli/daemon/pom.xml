@@ -88,6 +88,14 @@
                 </property>
             </activation>
             <dependencies>
+                <!-- Ports for tests. -->
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-etcd-manager</artifactId>
+                    <version>${project.version}</version>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
                 <!-- The state directory for tests. -->
                 <dependency>
                     <groupId>dev.quorate</groupId>

@@ -133,7 +133,7 @@
                          a quarter of the CPU time. The daemon's Logback is on the class path too, and would log every
                          byte of gRPC and S3 traffic. -->
                     <argLine>
-                        ${test.jvm.arguments} -Dquorate.fork=${surefire.forkNumber}
+                        ${test.jvm.arguments}
                         -Dslf4j.provider=org.slf4j.simple.SimpleServiceProvider -Dslf4j.internal.verbosity=WARN
                         -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput
                         -XX:CompilerDirectivesFile=${project.basedir}/hot-methods.json

@@ -1,12 +1,12 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 
@@ -36,7 +36,7 @@ public final class AdoptedCluster {
     private final Quorate quorate;
     private final ExternalEtcd etcd;
     private final Path directory;
-    private final int metricsPort = Ports.free();
+    private final int metricsPort = TestPorts.free();
 
     /// Adopts the cluster through its first member only, and makes the archiver flush every second.
     public AdoptedCluster(Quorate quorate, ExternalEtcd etcd, Path directory, String... options)

@@ -1,5 +1,6 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.adopt;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
@@ -16,7 +17,6 @@ import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.InProcessCli;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -191,7 +191,7 @@ class AdoptionIT {
 
             wrong.run(adopt(endpoint, store))
                     .expectRefusal(2, "wrong user name or password", "Nothing was registered.");
-            quorate.run(adopt(List.of("--endpoints=127.0.0.1:" + Ports.free()), store))
+            quorate.run(adopt(List.of("--endpoints=127.0.0.1:" + TestPorts.free()), store))
                     .expectRefusal(10, "Nothing was registered.");
             var missing = quorate.run(adopt(etcd.adoptFlags(), directory.resolve("missing")));
             assertThat(missing.exitCode()).isNotZero();

@@ -1,5 +1,6 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -16,7 +17,6 @@ import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Login;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
-import dev.quorate.tests.fixture.Ports;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
@@ -184,7 +184,7 @@ class ConnectionCheckIT {
 
     @Test
     void refusesIfNoEndpointResponds() {
-        var closed = "127.0.0.1:" + Ports.free();
+        var closed = "127.0.0.1:" + TestPorts.free();
         assertRefused(
                 at(mutual.spec(), "https://" + closed),
                 ErrorCode.CLUSTER_UNREACHABLE,
@@ -218,7 +218,7 @@ class ConnectionCheckIT {
     @Test
     void refusesHostNameThatIsNotInServerCertificate() throws Exception {
         try (var etcd = ExternalEtcd.start(VERSION, directory, 1, Transport.SERVER_TLS)) {
-            var other = "https://127.0.0.2:" + Ports.free();
+            var other = "https://127.0.0.2:" + TestPorts.free();
             etcd.restartWith("--listen-client-urls=" + url(etcd) + "," + other);
             assertRefused(
                     at(etcd.spec(), other),
@@ -444,7 +444,7 @@ class ConnectionCheckIT {
             long clusterId, String version, ErrorCode code, String text) throws IOException {
         var header = ResponseHeader.newBuilder().setClusterId(clusterId).setMemberId(clusterId);
         Server server =
-                NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", Ports.free()))
+                NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", TestPorts.free()))
                         .addService(
                                 always(
                                         ClusterGrpc.getMemberListMethod(),

@@ -1,5 +1,6 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,7 +13,6 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
-import dev.quorate.tests.fixture.Ports;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -106,7 +106,7 @@ class CopiedBinariesIT {
                                     "--data-dir=" + directory.resolve("impostor"),
                                     "--listen-client-urls=" + url,
                                     "--advertise-client-urls=" + url,
-                                    "--listen-peer-urls=http://127.0.0.1:" + Ports.free())
+                                    "--listen-peer-urls=http://127.0.0.1:" + TestPorts.free())
                             .redirectErrorStream(true)
                             .redirectOutput(log.toFile())
                             .start();

@@ -1,5 +1,6 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -17,7 +18,6 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.AfterEach;
@@ -53,7 +53,7 @@ class EtcdDiscoveryIT {
     @TempDir Path work;
 
     private final List<Process> processes = new ArrayList<>();
-    private final int port = Ports.free();
+    private final int port = TestPorts.free();
 
     @BeforeAll
     static void issueCertificates(@TempDir Path directory) throws IOException {
@@ -79,7 +79,7 @@ class EtcdDiscoveryIT {
                 .putAll(
                         Map.of(
                                 "ETCD_LISTEN_PEER_URLS",
-                                "http://127.0.0.1:" + Ports.free(),
+                                "http://127.0.0.1:" + TestPorts.free(),
                                 "ETCD_DATA_DIR",
                                 "data" + processes.size()));
         builder.environment().putAll(variables);
@@ -186,7 +186,7 @@ class EtcdDiscoveryIT {
                   trusted-ca-file:
                 """
                         .replace("PORT", "" + port)
-                        .replace("PEER", "" + Ports.free())
+                        .replace("PEER", "" + TestPorts.free())
                         .replace("PKI", pki.toString()));
         start(
                 Map.of("ETCD_TRUSTED_CA_FILE", "/ignored"),
@@ -214,7 +214,7 @@ class EtcdDiscoveryIT {
         assumeNamespaces();
         var other =
                 startPlain(
-                        Ports.free(), "unshare", "-n", "sh", "-c", "ip link set lo up && exec $0");
+                        TestPorts.free(), "unshare", "-n", "sh", "-c", "ip link set lo up && exec $0");
         assertThatThrownBy(this::discover)
                 .hasMessageContainingAll(
                         "found no etcd",
@@ -241,7 +241,7 @@ class EtcdDiscoveryIT {
 
     @Test
     void listsFlagsOfEachProcessIfNoneIsTheMainOne() throws Exception {
-        var second = Ports.free();
+        var second = TestPorts.free();
         startPlain(port);
         startPlain(second);
 

@@ -1,5 +1,6 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
@@ -7,7 +8,6 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.Relay;
 
@@ -69,7 +69,7 @@ class ExternalStatusIT {
         try (var etcd = ExternalEtcd.start(VERSION, directory.resolve("etcd"), 3, Transport.PLAIN);
                 var balancer = Relay.roundRobin(etcd.endpoints())) {
             for (var member : etcd.members()) {
-                etcd.advertise(member, "http://127.0.0.1:" + Ports.free());
+                etcd.advertise(member, "http://127.0.0.1:" + TestPorts.free());
             }
             adopt(List.of("--endpoints=http://" + balancer.endpoint())).expect(0);
 
@@ -115,7 +115,7 @@ class ExternalStatusIT {
         try (var etcd =
                 ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
             var member = etcd.endpoints().getFirst();
-            etcd.advertise(etcd.member(1), "http://127.0.0.1:" + Ports.free());
+            etcd.advertise(etcd.member(1), "http://127.0.0.1:" + TestPorts.free());
             String address;
             try (var relay = Relay.to(member)) {
                 address = relay.endpoint().toString();
@@ -196,7 +196,7 @@ class ExternalStatusIT {
                 ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
             etcd.etcdctl("put", "tenant/key", "value");
             etcd.etcdctl("put", outside ? "other" : "tenant/other", "value");
-            var address = "127.0.0.1:" + Ports.free();
+            var address = "127.0.0.1:" + TestPorts.free();
             // Without an address of its own, the proxy forwards the member list.
             var proxy = proxy(etcd, address, "--namespace=tenant/", "--advertise-client-url=");
             try {
@@ -236,7 +236,7 @@ class ExternalStatusIT {
             var idle = adopt(flags).expect(0);
             assertThat(idle.out() + idle.err()).doesNotContain("unverified");
 
-            var down = "https://127.0.0.1:" + Ports.free();
+            var down = "https://127.0.0.1:" + TestPorts.free();
             flags.set(0, "--endpoints=%s,%s".formatted(down, etcd.urls().getFirst()));
             var done = new AtomicBoolean();
             var load =

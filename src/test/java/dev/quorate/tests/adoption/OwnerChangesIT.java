@@ -1,5 +1,6 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.Tag;
@@ -65,7 +65,7 @@ class OwnerChangesIT {
                 var other =
                         ExternalEtcd.start(
                                 VERSION, directory.resolve("other"), 1, Transport.PLAIN)) {
-            etcd.advertise(etcd.member(1), "http://127.0.0.1:" + Ports.free());
+            etcd.advertise(etcd.member(1), "http://127.0.0.1:" + TestPorts.free());
             etcd.advertise(etcd.member(2), other.member(1).clientUrl());
             etcd.advertise(etcd.member(3), etcd.member(1).clientUrl());
             other.etcdctl("put", "foreign", "value");

@@ -1,5 +1,6 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +17,6 @@ import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
-import dev.quorate.tests.fixture.Ports;
 
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -184,7 +184,7 @@ class PasswordAndTlsIT {
 
     @Test
     void connectsByDnsNameAndIpv6() throws Exception {
-        var port = Ports.free();
+        var port = TestPorts.free();
         var hasIpv6 = NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null;
         Assumptions.assumeTrue(hasIpv6, "this machine has no IPv6 loopback address");
         try (var etcd =

@@ -1,10 +1,10 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.fixture.EtcdTestBinaries;
-import dev.quorate.tests.fixture.Ports;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -47,7 +47,7 @@ public final class SnapshotComparison {
             throws IOException, InterruptedException {
         var etcd = EtcdTestBinaries.of("3.6.16");
         var data = Files.createTempDirectory(scratch, "data").toString();
-        var client = "http://127.0.0.1:" + Ports.free();
+        var client = "http://127.0.0.1:" + TestPorts.free();
         output(
                 List.of(
                         etcd.directory().resolve("etcdutl").toString(),
@@ -61,7 +61,7 @@ public final class SnapshotComparison {
                                 "--data-dir=" + data,
                                 "--listen-client-urls=" + client,
                                 "--advertise-client-urls=" + client,
-                                "--listen-peer-urls=http://127.0.0.1:" + Ports.free())
+                                "--listen-peer-urls=http://127.0.0.1:" + TestPorts.free())
                         .redirectErrorStream(true)
                         .redirectOutput(Redirect.DISCARD)
                         .start();

@@ -1,5 +1,6 @@
 package dev.quorate.tests.adoption;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +10,6 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 
@@ -45,7 +45,7 @@ class StatelessDaemonIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
     @TempDir private Path directory;
 
-    private final int port = Ports.free();
+    private final int port = TestPorts.free();
     private Path secret;
     private Path store;
     private String fingerprint;

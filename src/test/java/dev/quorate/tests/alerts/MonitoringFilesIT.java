@@ -1,12 +1,12 @@
 package dev.quorate.tests.alerts;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.alerts.MonitoringStack.FILES;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.fixture.DebianPrograms;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.Tag;
@@ -90,7 +90,7 @@ class MonitoringFilesIT {
             quorate.succeed("dr", "drill", "-c", "prod");
             // Gives the cluster a condition.
             quorate.succeed("cluster", "pause", "prod", "--reason", "test", "--yes");
-            var address = "127.0.0.1:" + Ports.free();
+            var address = "127.0.0.1:" + TestPorts.free();
             quorate.start("daemon", "run", "--listen", address);
             stack.startPrometheus(quorate, address);
 

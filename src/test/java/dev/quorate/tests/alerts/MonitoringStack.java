@@ -1,9 +1,9 @@
 package dev.quorate.tests.alerts;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.tests.fixture.DebianPrograms;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import tools.jackson.databind.JsonNode;
@@ -26,8 +26,8 @@ final class MonitoringStack implements AutoCloseable {
 
     private final DebianPrograms programs = DebianPrograms.unpack();
     private final Path directory;
-    private final String alertmanager = "127.0.0.1:" + Ports.free();
-    private final String prometheus = "127.0.0.1:" + Ports.free();
+    private final String alertmanager = "127.0.0.1:" + TestPorts.free();
+    private final String prometheus = "127.0.0.1:" + TestPorts.free();
     private final Map<String, Process> processes = new HashMap<>();
     private final long started = Instant.now().getEpochSecond();
 

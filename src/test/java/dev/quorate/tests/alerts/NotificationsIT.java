@@ -1,5 +1,6 @@
 package dev.quorate.tests.alerts;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.alerts.Receiver.DEADLINE;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.ServerCertificate;
 
@@ -63,7 +63,7 @@ class NotificationsIT {
                     stack.alertmanagerUrl(),
                     receiver.url("/ping"));
             pause();
-            var address = "127.0.0.1:" + Ports.free();
+            var address = "127.0.0.1:" + TestPorts.free();
             quorate.start("daemon", "run", "--listen", address);
             stack.startPrometheus(quorate, address);
             await().atMost(DEADLINE).until(() -> !receiver.calls("/ping").isEmpty());
@@ -197,7 +197,7 @@ class NotificationsIT {
                 "notifications: [{webhook: {url: '%s'}}, {command: [/bin/false]}]",
                 receiver.url("/hook"));
         Files.writeString(spec, valid + "  objectivs: {}\n");
-        var address = "127.0.0.1:" + Ports.free();
+        var address = "127.0.0.1:" + TestPorts.free();
         quorate.start("daemon", "run", "--listen", address);
 
         await().atMost(DEADLINE.plusMinutes(1)).until(() -> !receiver.calls("/hook").isEmpty());
@@ -247,7 +247,7 @@ class NotificationsIT {
                       - command: [/bin/sh, -c, '{ echo "$QUORATE_ALERT"; cat; echo; } >>"$0"', "%s"]
                     heartbeat: {url: "%s"}
                     """,
-                    Ports.free(),
+                    TestPorts.free(),
                     moved.url("/s3cret"),
                     receiver.address(),
                     receiver.url("/prefix/"),

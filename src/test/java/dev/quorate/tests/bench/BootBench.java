@@ -1,5 +1,6 @@
 package dev.quorate.tests.bench;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import com.google.protobuf.ByteString;
 
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -9,7 +10,6 @@ import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.proto.KeyValue;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
-import dev.quorate.tests.fixture.Ports;
 
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -102,8 +102,8 @@ final class BootBench {
     private double boot(Path snapshot) throws IOException, InterruptedException {
         var data = directory.resolve("boot");
         DurableFiles.deleteTree(data);
-        var peer = "http://127.0.0.1:" + Ports.free();
-        var client = "http://127.0.0.1:" + Ports.free();
+        var peer = "http://127.0.0.1:" + TestPorts.free();
+        var client = "http://127.0.0.1:" + TestPorts.free();
         var tool =
                 start(
                         List.of(

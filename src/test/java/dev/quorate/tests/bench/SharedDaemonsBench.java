@@ -1,11 +1,11 @@
 package dev.quorate.tests.bench;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.Text;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.fixture.StateEtcd;
@@ -50,7 +50,7 @@ final class SharedDaemonsBench {
 
     private record Manager(Quorate quorate, RunningCommand daemon, int port) {
         static Manager start(Quorate quorate) throws IOException {
-            int port = Ports.free();
+            int port = TestPorts.free();
             return new Manager(
                     quorate, quorate.start("daemon", "run", "--listen", "127.0.0.1:" + port), port);
         }

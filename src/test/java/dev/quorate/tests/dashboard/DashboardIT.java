@@ -1,12 +1,12 @@
 package dev.quorate.tests.dashboard;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Page;
 
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -34,7 +34,7 @@ class DashboardIT {
 
     @BeforeAll
     static void deleteKeys() throws Exception {
-        var port = Ports.free();
+        var port = TestPorts.free();
         cluster = QUORATE.create("shop", 3, "3.6.16");
         etcdctl("put", HOSTILE + "key", VALUE);
         QUORATE.succeed("backup", "now", "-c", "shop");

@@ -1,5 +1,6 @@
 package dev.quorate.tests.etcd;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,7 +17,6 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
-import dev.quorate.tests.fixture.Ports;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -216,7 +216,7 @@ class FailingMemberIT {
                                 client.certFile().toString(),
                                 client.keyFile().toString(),
                                 Integer.toString(member.endpoint().port()),
-                                Integer.toString(Ports.free()))
+                                Integer.toString(TestPorts.free()))
                         .redirectErrorStream(true)
                         .start();
 

@@ -1,5 +1,6 @@
 package dev.quorate.tests.etcd;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +12,6 @@ import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
-import dev.quorate.tests.fixture.Ports;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -124,7 +124,7 @@ class KeyValuesIT {
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), deadline);
                 var unreachable =
                         KeyValueClient.of(
-                                List.of(new Endpoint("127.0.0.1", Ports.free())),
+                                List.of(new Endpoint("127.0.0.1", TestPorts.free())),
                                 cluster.tls(),
                                 deadline)) {
             keys.put("a", bytes("one"));

@@ -1,5 +1,6 @@
 package dev.quorate.tests.hosts;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -7,7 +8,6 @@ import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
-import dev.quorate.tests.fixture.Ports;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -104,7 +104,7 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     private void launch() throws IOException {
-        int port = Ports.free();
+        int port = TestPorts.free();
         var server = etcd.issue("apiserver", "kube-apiserver", Instant.now());
         var admin = etcd.issue("admin", "admin", Instant.now());
         var signer = etcd.issue("accounts", "accounts", Instant.now());

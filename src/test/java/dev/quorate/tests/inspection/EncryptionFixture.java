@@ -1,6 +1,6 @@
 package dev.quorate.tests.inspection;
 
-import dev.quorate.tests.fixture.Ports;
+import dev.quorate.manager.spec.local.TestPorts;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,8 +66,8 @@ public record EncryptionFixture(
                     "    - {name: local-%d, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: %s}"
                             .formatted(
                                     i,
-                                    Ports.free(),
-                                    Ports.free(),
+                                    TestPorts.free(),
+                                    TestPorts.free(),
                                     stateRoot
                                             .resolve("data")
                                             .resolve(ArchivedCluster.NAME)

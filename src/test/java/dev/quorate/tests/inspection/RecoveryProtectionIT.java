@@ -1,5 +1,6 @@
 package dev.quorate.tests.inspection;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -10,7 +11,6 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.S3Server;
 
 import org.junit.jupiter.api.AfterEach;
@@ -219,7 +219,7 @@ class RecoveryProtectionIT {
         for (int i = 1; i <= members; i++) {
             text.append(
                     "    - {name: h%d, local: true, address: '::1', clientPort: %d, peerPort: %d, dataDir: %s}\n"
-                            .formatted(i, Ports.free(), Ports.free(), directory.resolve(name + i)));
+                            .formatted(i, TestPorts.free(), TestPorts.free(), directory.resolve(name + i)));
         }
         return Files.writeString(directory.resolve(name + ".yaml"), text);
     }

@@ -1,5 +1,6 @@
 package dev.quorate.tests.kubernetes;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +10,6 @@ import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.ControlPlane;
 
@@ -471,7 +471,7 @@ class KubeRestoreIT {
         Files.writeString(
                 file,
                 Files.readString(plane.kubeconfig())
-                        .replaceFirst("127.0.0.1:\\d+", "127.0.0.1:" + Ports.free()));
+                        .replaceFirst("127.0.0.1:\\d+", "127.0.0.1:" + TestPorts.free()));
         quorate.run(command).expectRefusal(1, "cannot use the API server", "connection refused");
         Files.writeString(
                 file,

@@ -1,11 +1,11 @@
 package dev.quorate.tests.kubernetes;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.hosts.TestHost;
@@ -108,7 +108,7 @@ public class KubeadmRebuildIT {
         run(lost, "cluster apply -c prod --yes --escrow-recipient " + recipient).expect(0);
         assertThat(run(lost, "cluster status prod").out())
                 .contains("has not read the control plane files yet");
-        var daemon = lost.start("daemon", "run", "--listen", "127.0.0.1:" + Ports.free());
+        var daemon = lost.start("daemon", "run", "--listen", "127.0.0.1:" + TestPorts.free());
         await(
                 "the daemon to save the files",
                 () -> lost.run("cluster", "status", "prod").out(),

@@ -1,5 +1,6 @@
 package dev.quorate.tests.kubernetes;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,7 +9,6 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.hosts.TestHost;
@@ -56,7 +56,7 @@ public class KubeadmRestoreIT {
     static void start() throws Exception {
         kubernetes = KubeadmCluster.start(3);
         adopt(QUORATE, kubernetes.hosts());
-        QUORATE.start("daemon", "run", "--listen", "127.0.0.1:" + Ports.free());
+        QUORATE.start("daemon", "run", "--listen", "127.0.0.1:" + TestPorts.free());
     }
 
     /// Adopts the cluster as `prod`, with all of its nodes as hosts.

@@ -1,5 +1,6 @@
 package dev.quorate.tests.kubernetes;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.repository.AgeTestKeys;
@@ -10,7 +11,6 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.ControlPlane;
 import dev.quorate.tests.hosts.KubeadmCluster;
@@ -149,7 +149,7 @@ class SavedKeysIT {
                     state.resolve("cluster.yaml"),
                     "  drills: {cron: \"* * * * *\"}\n",
                     StandardOpenOption.APPEND);
-            quorate.start(("daemon run --listen 127.0.0.1:" + Ports.free() + identity).split(" "));
+            quorate.start(("daemon run --listen 127.0.0.1:" + TestPorts.free() + identity).split(" "));
             var runs = state.resolve("records/runs.jsonl");
             AdoptedCluster.await(
                     "the scheduled drill",

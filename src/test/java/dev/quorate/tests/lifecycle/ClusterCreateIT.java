@@ -1,8 +1,8 @@
 package dev.quorate.tests.lifecycle;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.Test;
@@ -80,6 +80,6 @@ class ClusterCreateIT {
                   hosts:
                     - {name: one, address: 127.0.0.1, local: true, clientPort: %d, peerPort: %d, dataDir: %s}
                 """
-                        .formatted(name, Ports.free(), Ports.free(), dataDirectory));
+                        .formatted(name, TestPorts.free(), TestPorts.free(), dataDirectory));
     }
 }

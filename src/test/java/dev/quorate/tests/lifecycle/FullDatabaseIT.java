@@ -1,10 +1,10 @@
 package dev.quorate.tests.lifecycle;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -84,8 +84,8 @@ class FullDatabaseIT {
           backup: {archive: {enabled: false}}
         """
                 .formatted(
-                        Ports.free(),
-                        Ports.free(),
+                        TestPorts.free(),
+                        TestPorts.free(),
                         QUORATE.stateRoot().resolve("data").resolve("full").resolve("local-1"));
     }
 

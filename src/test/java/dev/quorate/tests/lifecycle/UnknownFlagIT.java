@@ -1,9 +1,9 @@
 package dev.quorate.tests.lifecycle;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.InProcessCli;
-import dev.quorate.tests.fixture.Ports;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,8 +18,8 @@ import java.nio.file.Path;
 class UnknownFlagIT {
     @TempDir private Path directory;
 
-    private final int clientPort = Ports.free();
-    private final int peerPort = Ports.free();
+    private final int clientPort = TestPorts.free();
+    private final int peerPort = TestPorts.free();
 
     @ParameterizedTest
     @CsvSource({

@@ -1,12 +1,12 @@
 package dev.quorate.tests.model;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.manager.simulation.ClusterAction;
 import dev.quorate.manager.simulation.ClusterAction.Mode;
 import dev.quorate.manager.simulation.TestCluster;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.model.Gateway.Answer;
 
 import org.awaitility.core.ConditionTimeoutException;
@@ -78,7 +78,7 @@ final class EtcdTestbed implements TestCluster, AutoCloseable {
             int initialMembers,
             int count) {
         // A joining member contacts its peers in URL order.
-        var ports = IntStream.range(0, 2 * count).map(_ -> Ports.free()).sorted().toArray();
+        var ports = IntStream.range(0, 2 * count).map(_ -> TestPorts.free()).sorted().toArray();
         var places = new ArrayList<MemberSlot>();
         for (var place = 0; place < count; place++) {
             var name = ClusterAction.name(place);

@@ -1,5 +1,6 @@
 package dev.quorate.tests.repair;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.ClusterPki;
@@ -7,7 +8,6 @@ import dev.quorate.tests.fixture.Disk;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.fixture.Volume;
@@ -281,7 +281,7 @@ class MemberFaultsIT {
     /// Adds an unused host to the spec and returns its peer port.
     private static int addSpareHost() throws IOException {
         var specified = Files.readString(fixture.cluster().directory().resolve("cluster.yaml"));
-        var peerPort = Ports.free();
+        var peerPort = TestPorts.free();
         var spare =
                 """
                     - name: local-4
@@ -292,7 +292,7 @@ class MemberFaultsIT {
                       dataDir: %s
                 """
                         .formatted(
-                                Ports.free(), peerPort, fixture.cluster().dataDirectory("local-4"));
+                                TestPorts.free(), peerPort, fixture.cluster().dataDirectory("local-4"));
         var changed =
                 Files.writeString(
                         QUORATE.stateRoot().resolve("spare.yaml"),

@@ -1,9 +1,9 @@
 package dev.quorate.tests.repair;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.InProcessCli;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.awaitility.Awaitility;
@@ -30,7 +30,7 @@ class MetricsIT {
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
-    private final int port = Ports.free();
+    private final int port = TestPorts.free();
 
     @Test
     @Tag("full")

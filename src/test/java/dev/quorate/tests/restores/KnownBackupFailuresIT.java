@@ -1,11 +1,11 @@
 package dev.quorate.tests.restores;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.MemberProcess;
-import dev.quorate.tests.fixture.Ports;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -185,8 +185,8 @@ class KnownBackupFailuresIT {
                         """
                                 .formatted(
                                         VERSION,
-                                        Ports.free(),
-                                        Ports.free(),
+                                        TestPorts.free(),
+                                        TestPorts.free(),
                                         stateRoot.resolve("data/dev/local-1")));
         var value = new byte[5_000_025];
         new Random(3).nextBytes(value);

@@ -1,5 +1,6 @@
 package dev.quorate.tests.restores;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
@@ -8,7 +9,6 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.Tag;
@@ -118,7 +118,7 @@ class OutdatedStateIT {
         put(cluster, "good");
         run("backup now -c dev").expect(0);
         put(cluster, "bad");
-        int port = Ports.free();
+        int port = TestPorts.free();
         var spec =
                 Files.writeString(
                         directory.resolve("moved.yaml"),
@@ -134,7 +134,7 @@ class OutdatedStateIT {
                                 .formatted(
                                         VERSION,
                                         port,
-                                        Ports.free(),
+                                        TestPorts.free(),
                                         cluster.dataDirectory("moved")));
 
         run("restore run -c dev --latest --in-place --confirm dev -f " + spec).expect(0);

@@ -1,5 +1,6 @@
 package dev.quorate.tests.restores;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.repository.Stores;
@@ -11,7 +12,6 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.S3Server;
 
 import org.junit.jupiter.api.AfterAll;
@@ -300,7 +300,7 @@ class RestoreIT {
                           hosts:
                             - {name: one, local: true, clientPort: %d, peerPort: %d, dataDir: %s}
                         """
-                                .formatted(Ports.free(), Ports.free(), root.resolve("newer")));
+                                .formatted(TestPorts.free(), TestPorts.free(), root.resolve("newer")));
         for (var verb : List.of("plan", "run")) {
             var shown = owner.run(restoreOf(verb, "newer", "-f", file.toString())).expect(0);
 

@@ -1,8 +1,8 @@
 package dev.quorate.tests.schedules;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.awaitility.Awaitility;
@@ -78,7 +78,7 @@ class ScheduledBackupsIT {
         ScheduledCluster.signal(first.pid(), "TERM");
         assertThat(first.await().exitCode()).isZero();
         scheduled.drills(hourly);
-        var port = Ports.free();
+        var port = TestPorts.free();
         scheduled.startDaemon(port);
         scheduled.awaitArchived("two");
         scheduled.awaitRuns("drill", 1);

@@ -1,5 +1,6 @@
 package dev.quorate.tests.schedules;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.schedules.SecondaryCluster.DEADLINE;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.io.DurableFiles;
 import dev.quorate.tests.fixture.FaultyProxy;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 
@@ -72,7 +72,7 @@ class SecondaryStoreIT {
                         .orElseThrow()
                         .group();
         cluster.addToBackup("escrow: {recipients: [%s]}".formatted(recipient));
-        var port = Ports.free();
+        var port = TestPorts.free();
         var daemon = cluster.scheduled().startDaemon(port);
         await().atMost(DEADLINE)
                 .until(() ->
@@ -326,7 +326,7 @@ class SecondaryStoreIT {
     @Tag("full")
     void doesNotCopyToTheMountPointOfAnUnmountedSecondary() throws Exception {
         var cluster = create();
-        cluster.scheduled().startDaemon(Ports.free());
+        cluster.scheduled().startDaemon(TestPorts.free());
         cluster.scheduled().awaitArchived("first");
         cluster.awaitCopy();
 

@@ -1,10 +1,10 @@
 package dev.quorate.tests.servers;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
@@ -34,7 +34,7 @@ class ServerRepairIT {
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
-    private final int port = Ports.free();
+    private final int port = TestPorts.free();
     private Fleet fleet;
 
     @BeforeEach

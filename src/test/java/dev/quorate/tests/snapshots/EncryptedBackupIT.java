@@ -1,11 +1,11 @@
 package dev.quorate.tests.snapshots;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -78,8 +78,8 @@ class EncryptedBackupIT {
     void documentedManualRestoreWorks() throws Exception {
         var backup = quorate.run("backup", "now", "-c", "encrypted", "-o", "json").expect(0).json();
         var folder = Path.of(backup.path("location").asString().substring("file://".length()));
-        var peer = "http://127.0.0.1:" + Ports.free();
-        var client = "http://127.0.0.1:" + Ports.free();
+        var peer = "http://127.0.0.1:" + TestPorts.free();
+        var client = "http://127.0.0.1:" + TestPorts.free();
         var data = directory.resolve("by-hand");
         var page = Files.readString(repository().resolve("docs/reference/formats.md"));
         var from = page.indexOf("```\n", page.indexOf("## Manual restore")) + 4;
@@ -167,8 +167,8 @@ class EncryptedBackupIT {
             encryption: {recipients: [%s]}
         """
                 .formatted(
-                        Ports.free(),
-                        Ports.free(),
+                        TestPorts.free(),
+                        TestPorts.free(),
                         quorate.stateRoot().resolve("data").resolve("encrypted").resolve("local-1"),
                         recipient);
     }

@@ -1,5 +1,6 @@
 package dev.quorate.tests.snapshots;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -9,7 +10,6 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 
@@ -68,8 +68,8 @@ class LargeDatabaseIT {
           etcd: {quota: 8GiB}
         """
                 .formatted(
-                        Ports.free(),
-                        Ports.free(),
+                        TestPorts.free(),
+                        TestPorts.free(),
                         QUORATE.stateRoot().resolve("data").resolve("large").resolve("local-1"));
     }
 

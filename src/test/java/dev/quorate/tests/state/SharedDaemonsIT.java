@@ -1,5 +1,6 @@
 package dev.quorate.tests.state;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,7 +17,6 @@ import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.fixture.Relay;
@@ -58,7 +58,7 @@ class SharedDaemonsIT {
 
     private final List<ExternalEtcd> clusters = new ArrayList<>();
     private final List<RunningCommand> daemons = new ArrayList<>();
-    private final int secondPort = Ports.free();
+    private final int secondPort = TestPorts.free();
     private StateEtcd state;
     private Quorate first;
     private Quorate second;

@@ -1,5 +1,6 @@
 package dev.quorate.tests.state;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.AppContext;
@@ -14,7 +15,6 @@ import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.StateEtcd;
 
 import org.junit.jupiter.api.AfterAll;
@@ -146,7 +146,7 @@ class SharedStateCommandsIT {
         assertThat(b.succeed("cluster", "history", "prod", "-o", "wide").out())
                 .contains("@" + Holder.thisMachine());
         var cutOff = new HashMap<>(state.credentials());
-        cutOff.put("QUORATE_STATE", "etcd://127.0.0.1:%d/shared".formatted(Ports.free()));
+        cutOff.put("QUORATE_STATE", "etcd://127.0.0.1:%d/shared".formatted(TestPorts.free()));
         var signer = adopted.out().replaceFirst("(?s).*--trust (\\S+).*", "$1").replace("'", "");
         var file = directory.resolve("prod.db");
         machine("b", cutOff)
@@ -329,7 +329,7 @@ class SharedStateCommandsIT {
         var files = machine("a", state.credentials());
         var spec =
                 new SpecReader(directory.resolve("unused"))
-                        .readStored("", spec("127.0.0.1", Ports.free()))
+                        .readStored("", spec("127.0.0.1", TestPorts.free()))
                         .orThrow();
         var registry =
                 new ClusterRegistry(

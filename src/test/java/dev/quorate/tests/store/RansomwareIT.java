@@ -1,5 +1,6 @@
 package dev.quorate.tests.store;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,7 +12,6 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MinioServer;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 
@@ -98,8 +98,8 @@ class RansomwareIT {
                             archive: {flushEvery: 1s}
                         """
                                 .formatted(
-                                        Ports.free(),
-                                        Ports.free(),
+                                        TestPorts.free(),
+                                        TestPorts.free(),
                                         quorate.stateRoot().resolve("data/prod/a"),
                                         HOOK_SECRET,
                                         BUCKET,

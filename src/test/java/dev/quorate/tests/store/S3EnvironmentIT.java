@@ -1,11 +1,11 @@
 package dev.quorate.tests.store;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.FaultyProxy;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 import dev.quorate.tests.fixture.ServerCertificate;
@@ -40,7 +40,7 @@ class S3EnvironmentIT {
     private final ServerCertificate certificate;
     private final FaultyProxy tls;
     private final String trust;
-    private final String dead = "127.0.0.1:" + Ports.free();
+    private final String dead = "127.0.0.1:" + TestPorts.free();
     private ForwardProxy proxy;
     private StsServer sts;
 

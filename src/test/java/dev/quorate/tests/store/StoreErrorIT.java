@@ -1,10 +1,10 @@
 package dev.quorate.tests.store;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.fixture.EtcdTestBinaries;
-import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 
@@ -34,7 +34,7 @@ class StoreErrorIT {
 
     @Test
     void blamesSpecOrFlagForUnreachableStore() throws Exception {
-        var dead = "http://127.0.0.1:" + Ports.free();
+        var dead = "http://127.0.0.1:" + TestPorts.free();
         var spec =
                 QUORATE.create("dev", 1, EtcdTestBinaries.VERSIONS.getLast())
                         .directory()

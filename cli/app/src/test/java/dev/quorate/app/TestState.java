@@ -1,6 +1,6 @@
 package dev.quorate.app;
 
-import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -18,6 +18,7 @@ public record TestState(Path stateRoot) {
         return Map.of(
                 "QUORATE_HOME", stateRoot.toString(),
                 "QUORATE_CACHE", stateRoot.resolveSibling("cache").toString(),
+                "QUORATE_FIRST_PORT", TestPorts.firstOf(stateRoot),
                 "PATH", System.getenv("PATH"));
     }
 
@@ -33,7 +34,7 @@ public record TestState(Path stateRoot) {
     public void register(String name, InstantSource clock) throws IOException {
         var app = new AppContext(variables(), clock, stateRoot.getFileSystem());
         var spec =
-                new LocalClusterSpec(FreePorts.of(stateRoot), Set.of())
+                new LocalClusterSpec(TestPorts.of(stateRoot), Set.of())
                         .create(name, 1, EtcdVersion.DEFAULT, stateRoot.resolve("data"));
         try (var cluster = app.clusters().prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));

@@ -7,7 +7,6 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.FakeEtcdServer;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
@@ -67,7 +66,7 @@ public final class TrainingCluster implements AutoCloseable {
     public static TrainingCluster serve(Environment environment, int count) throws IOException {
         var stateRoot = environment.app().stateRoot();
         var spec =
-                new LocalClusterSpec(FreePorts.of(stateRoot), Set.of())
+                new LocalClusterSpec(environment.app().ports(), Set.of())
                         .create(NAME, count, EtcdVersion.DEFAULT, stateRoot.resolve("data"));
         var fake = new TrainingCluster();
         try (var cluster = environment.app().clusters().prepare(spec, "", Optional.empty())) {

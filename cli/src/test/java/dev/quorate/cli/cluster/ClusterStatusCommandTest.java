@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.ResultJson;
@@ -10,7 +11,6 @@ import dev.quorate.cli.startup.TrainingCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 
@@ -70,7 +70,7 @@ class ClusterStatusCommandTest {
             var spec = cluster.managedSpec();
             var hosts = new ArrayList<>(spec.hosts());
             var ports =
-                    FreePorts.of(shell.stateRoot())
+                    TestPorts.of(shell.stateRoot())
                             .choose(count, LocalClusterSpec.portsOf(List.of(spec)));
             for (int i = 0; i < count; i++) {
                 var host = hosts.get(2 - i);

@@ -1,12 +1,12 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.cli.Shell;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -86,7 +86,7 @@ class SpecFileTest {
         try (var cluster = app.open("dev")) {
             var grown =
                     new LocalClusterSpec(
-                                    FreePorts.of(shell.stateRoot()),
+                                    TestPorts.of(shell.stateRoot()),
                                     LocalClusterSpec.portsOf(List.of(cluster.spec())))
                             .withMoreLocalHosts(
                                     cluster.managedSpec(),

@@ -1,5 +1,6 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.certs.SerialNumbers;
 import dev.quorate.certs.TlsCredentials;
@@ -9,7 +10,6 @@ import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
@@ -27,15 +27,10 @@ import java.util.Set;
 public record MemberWithCertificates(Shell shell, HostSpec host, MemberFiles files) {
     public static final String MEMBER = "dev-1";
 
-    /// A port is chosen long before a test listens on it, so each test JVM needs a range that no
-    /// other uses.
-    private static final String FIRST_PORT =
-            Integer.toString(7_100 + 100 * Integer.getInteger("quorate.fork", 1));
-
     public static MemberWithCertificates in(Path stateRoot) throws IOException {
         var shell = new Shell(stateRoot);
         var spec =
-                new LocalClusterSpec(FreePorts.from(FIRST_PORT), Set.of())
+                new LocalClusterSpec(TestPorts.of(stateRoot), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, shell.stateRoot().resolve("data"));
         var host = spec.hosts().getFirst();
         var app = shell.environment().app();

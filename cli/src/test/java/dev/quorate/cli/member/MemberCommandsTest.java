@@ -1,5 +1,6 @@
 package dev.quorate.cli.member;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.cli.Main;
@@ -12,7 +13,6 @@ import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -199,7 +199,7 @@ class MemberCommandsTest {
 
             write(
                     new LocalClusterSpec(
-                                    FreePorts.of(shell.stateRoot()),
+                                    TestPorts.of(shell.stateRoot()),
                                     LocalClusterSpec.portsOf(List.of(before)))
                             .withMoreLocalHosts(before, 1, shell.stateRoot().resolve("data")));
             var second = shell.run(line.split(" "));
@@ -212,7 +212,7 @@ class MemberCommandsTest {
         DurableFiles.deleteTree(host.localDataDir());
         Files.writeString(host.localDataDir(), "");
         var closed =
-                FreePorts.of(shell.stateRoot())
+                TestPorts.of(shell.stateRoot())
                         .choose(1, LocalClusterSpec.portsOf(List.of(spec())))
                         .getFirst();
         return new HostSpec(
@@ -248,7 +248,7 @@ class MemberCommandsTest {
             var data = shell.stateRoot().resolve("data");
             write(
                     new LocalClusterSpec(
-                                    FreePorts.of(shell.stateRoot()),
+                                    TestPorts.of(shell.stateRoot()),
                                     LocalClusterSpec.portsOf(List.of(before)))
                             .withMoreLocalHosts(before, 1, data));
             Files.writeString(data.resolve("local-4"), "");

@@ -1,10 +1,10 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.quorate.cli.Shell;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.DnsLabel;
 
@@ -60,7 +60,7 @@ class RunbookTest {
             var spec = cluster.managedSpec();
             cluster.write(
                     new LocalClusterSpec(
-                                    FreePorts.of(shell.stateRoot()),
+                                    TestPorts.of(shell.stateRoot()),
                                     LocalClusterSpec.portsOf(List.of(spec)))
                             .withMoreLocalHosts(spec, 1, shell.stateRoot().resolve("data"))
                             .withMembers(2));

@@ -1,5 +1,6 @@
 package dev.quorate.manager.apply;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -46,7 +47,6 @@ import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
@@ -88,7 +88,7 @@ class StepExecutorTest {
     @BeforeEach
     void specify() throws Exception {
         spec =
-                new LocalClusterSpec(FreePorts.of(directory), Set.of())
+                new LocalClusterSpec(TestPorts.of(directory), Set.of())
                         .create("c", 3, EtcdVersion.DEFAULT, directory.resolve("data"));
         pki =
                 ClusterPki.create(

@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -14,7 +15,6 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.ManagedSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
@@ -253,7 +253,7 @@ class ClusterContextTest {
     }
 
     private static ManagedSpec spec(Path directory) throws IOException {
-        return new LocalClusterSpec(FreePorts.of(directory), Set.of())
+        return new LocalClusterSpec(TestPorts.of(directory), Set.of())
                 .create("c", 3, EtcdVersion.DEFAULT, directory.resolve("data"));
     }
 

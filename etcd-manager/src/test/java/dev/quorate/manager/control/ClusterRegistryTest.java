@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -8,7 +9,6 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -41,7 +41,7 @@ class ClusterRegistryTest {
     void setUp() throws IOException {
         stateDirectory = ManagerState.open(directory);
         spec =
-                new LocalClusterSpec(FreePorts.of(directory), Set.of())
+                new LocalClusterSpec(TestPorts.of(directory), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
     }
 

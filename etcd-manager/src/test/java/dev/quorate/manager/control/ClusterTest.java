@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.control.Cluster.ClusterPorts;
@@ -13,7 +14,6 @@ import dev.quorate.manager.observe.ExpectedOwner;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
@@ -60,7 +60,7 @@ class ClusterTest {
     private Cluster open() throws IOException {
         var stateRoot = ManagerState.open(directory.resolve("home"));
         var spec =
-                new LocalClusterSpec(FreePorts.of(directory), Set.of())
+                new LocalClusterSpec(TestPorts.of(directory), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
         var clock = InstantSource.system();
         try (var created =

@@ -1,5 +1,6 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.AlternativeName;
@@ -13,7 +14,6 @@ import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
@@ -57,7 +57,7 @@ class ObserverTest {
     @BeforeEach
     void lookAtThreeHosts() throws Exception {
         spec =
-                new LocalClusterSpec(FreePorts.of(directory), Set.of())
+                new LocalClusterSpec(TestPorts.of(directory), Set.of())
                         .create("c", 3, EtcdVersion.DEFAULT, directory.resolve("data"));
         hosts = new LocalHost(directory.resolve("home"), InstantSource.system());
         for (var host : spec.hosts()) {

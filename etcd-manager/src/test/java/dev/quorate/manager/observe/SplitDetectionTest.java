@@ -1,5 +1,6 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
@@ -12,7 +13,6 @@ import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
@@ -45,7 +45,7 @@ class SplitDetectionTest {
     @BeforeEach
     void specify() throws Exception {
         spec =
-                new LocalClusterSpec(FreePorts.of(directory), Set.of())
+                new LocalClusterSpec(TestPorts.of(directory), Set.of())
                         .create("c", 3, EtcdVersion.DEFAULT, directory.resolve("data"));
     }
 

@@ -1,11 +1,11 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -30,7 +30,7 @@ class FakeEtcdServerTest {
                         directory.resolve("pki"), "c", new ClusterPki.Validity(life, life), now);
         var files = pki.issueMember("m", List.of(AlternativeName.parse("127.0.0.1")), life, now);
         var hosts =
-                new LocalClusterSpec(FreePorts.of(directory), Set.of())
+                new LocalClusterSpec(TestPorts.of(directory), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"))
                         .hosts();
         var endpoint = new Endpoint(hosts.getFirst().address(), hosts.getFirst().clientPort());
