@@ -86,7 +86,8 @@
         <skipUnitTests>${skipTests}</skipUnitTests>
         <skipITs>false</skipITs>
         <!-- Several test JVMs run in parallel, and concurrent GC threads would add about 10% to the run time. -->
-        <test.jvm.arguments>-Xmx768m -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED</test.jvm.arguments>
+        <test.jvm.arguments>-Xmx768m -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED @{coverage.agent}</test.jvm.arguments>
+        <coverage.agent/>
         <!-- Most unit tests end before C2 pays off, and it would take a third of their CPU time. Long-running tests
              turn it back on. -->
         <unit.jvm.arguments>-XX:TieredStopAtLevel=1</unit.jvm.arguments>
@@ -464,6 +465,38 @@
     </build>
 
     <profiles>
+        <profile>
+            <!-- Measures what runs inside the test JVMs. src/test/pom.xml writes the report. -->
+            <id>coverage</id>
+            <activation>
+                <property>
+                    <name>env.QUORATE_COVERAGE</name>
+                </property>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.jacoco</groupId>
+                        <artifactId>jacoco-maven-plugin</artifactId>
+                        <version>0.8.16</version>
+                        <executions>
+                            <execution>
+                                <id>agent</id>
+                                <goals>
+                                    <goal>prepare-agent</goal>
+                                </goals>
+                                <configuration>
+                                    <propertyName>coverage.agent</propertyName>
+                                    <includes>
+                                        <include>dev.quorate.*</include>
+                                    </includes>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
         <profile>
             <!-- Error Prone needs access to javac's internals, which .mvn/jvm.config grants to Maven's JVM. If that
                  JVM is not JDK 25, each module is compiled in a forked process, which takes 50% longer. -->

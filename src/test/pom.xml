@@ -220,4 +220,78 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <id>coverage</id>
+            <activation>
+                <property>
+                    <name>env.QUORATE_COVERAGE</name>
+                </property>
+            </activation>
+            <!-- JaCoCo reports only direct dependencies in the compile scope. -->
+            <dependencies>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-certs</artifactId>
+                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-etcd-manager</artifactId>
+                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-backup</artifactId>
+                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-restore</artifactId>
+                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-app</artifactId>
+                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-daemon</artifactId>
+                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-cli</artifactId>
+                    <version>${project.version}</version>
+                </dependency>
+            </dependencies>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.jacoco</groupId>
+                        <artifactId>jacoco-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <!-- This phase also runs after a failed integration test. -->
+                                <id>report</id>
+                                <phase>post-integration-test</phase>
+                                <goals>
+                                    <goal>report-aggregate</goal>
+                                </goals>
+                                <configuration>
+                                    <outputDirectory>${project.build.directory}/coverage</outputDirectory>
+                                    <excludes>
+                                        <exclude>**/etcd/proto/**</exclude>
+                                        <exclude>**/Jte*Generated*</exclude>
+                                    </excludes>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+    </profiles>
 </project>
