@@ -1,10 +1,10 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.Quorate;

@@ -1,6 +1,5 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.adopt;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
@@ -12,6 +11,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;

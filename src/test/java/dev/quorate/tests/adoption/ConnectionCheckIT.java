@@ -1,6 +1,5 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -15,6 +14,7 @@ import dev.quorate.manager.etcd.proto.StatusResponse;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 

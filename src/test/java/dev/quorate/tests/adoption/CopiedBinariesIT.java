@@ -1,6 +1,5 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.local.ScratchAccount;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;

@@ -1,6 +1,5 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -15,6 +14,7 @@ import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -214,7 +214,12 @@ class EtcdDiscoveryIT {
         assumeNamespaces();
         var other =
                 startPlain(
-                        TestPorts.free(), "unshare", "-n", "sh", "-c", "ip link set lo up && exec $0");
+                        TestPorts.free(),
+                        "unshare",
+                        "-n",
+                        "sh",
+                        "-c",
+                        "ip link set lo up && exec $0");
         assertThatThrownBy(this::discover)
                 .hasMessageContainingAll(
                         "found no etcd",

@@ -1,10 +1,10 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;

@@ -1,6 +1,5 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +12,7 @@ import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ExternalEtcd;

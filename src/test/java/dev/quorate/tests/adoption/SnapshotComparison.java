@@ -1,9 +1,9 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import tools.jackson.databind.JsonNode;

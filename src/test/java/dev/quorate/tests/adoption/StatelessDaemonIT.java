@@ -1,11 +1,11 @@
 package dev.quorate.tests.adoption;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;

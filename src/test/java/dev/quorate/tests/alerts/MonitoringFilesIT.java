@@ -1,11 +1,11 @@
 package dev.quorate.tests.alerts;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.alerts.MonitoringStack.FILES;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.DebianPrograms;
 import dev.quorate.tests.fixture.Quorate;
 

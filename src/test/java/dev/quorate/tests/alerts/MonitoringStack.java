@@ -1,8 +1,8 @@
 package dev.quorate.tests.alerts;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.DebianPrograms;
 import dev.quorate.tests.fixture.Quorate;
 

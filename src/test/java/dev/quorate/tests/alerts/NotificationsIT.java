@@ -1,6 +1,5 @@
 package dev.quorate.tests.alerts;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.alerts.Receiver.DEADLINE;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,8 +8,10 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.ServerCertificate;
+import dev.quorate.tests.repair.DaemonTestCluster;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -136,6 +137,28 @@ class NotificationsIT {
             await().atMost(DEADLINE).until(() -> stack.activeAlerts().isEmpty());
             assertThat(daemon.errors()).doesNotContain("s3cret");
         }
+    }
+
+    @Test
+    @Tag("full")
+    void destructionRaisesAnAlertOnlyAfterItsCommandHasExited() throws Exception {
+        var cluster = quorate.create("prod", 1, "3.6.16");
+        configure("notifications: [{webhook: {url: '%s'}}]", receiver.url("/hook"));
+        pause();
+        quorate.start("daemon", "run", "--listen", "off");
+        receiver.await("/hook", PAUSED, "firing");
+        var incomplete = "QuorateLifecycleIncomplete";
+        // A frozen member keeps the command waiting.
+        DaemonTestCluster.signal(cluster.process("local-1").pid(), "STOP");
+
+        var destroy = quorate.start("cluster", "destroy", "prod", "--confirm", "prod");
+
+        receiver.await("/hook", PAUSED, "resolved");
+        await().during(Duration.ofSeconds(6))
+                .atMost(DEADLINE)
+                .until(() -> receiver.alerts("/hook", incomplete).isEmpty());
+        destroy.kill();
+        receiver.await("/hook", incomplete, "firing");
     }
 
     @Test

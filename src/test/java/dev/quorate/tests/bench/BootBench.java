@@ -1,6 +1,5 @@
 package dev.quorate.tests.bench;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import com.google.protobuf.ByteString;
 
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -9,6 +8,7 @@ import dev.quorate.backup.snapshot.mvcc.EventSource;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.proto.KeyValue;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import java.io.IOException;

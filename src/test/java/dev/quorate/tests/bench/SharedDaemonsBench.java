@@ -1,9 +1,9 @@
 package dev.quorate.tests.bench;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.Text;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.Quorate;

@@ -1,6 +1,5 @@
 package dev.quorate.tests.etcd;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -13,6 +12,7 @@ import dev.quorate.manager.etcd.Etcd.Refusal;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;

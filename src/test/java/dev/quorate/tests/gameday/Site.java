@@ -1,7 +1,7 @@
 package dev.quorate.tests.gameday;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.hosts.SystemdEtcd;
@@ -43,7 +43,9 @@ sealed interface Site {
     /// Processes on this machine, with their data outside the manager's state.
     record Local(Path data, List<Integer> ports) implements Site {
         Local(Path data) {
-            this(data, IntStream.range(0, 2 * HOSTS.size()).mapToObj(_ -> TestPorts.free()).toList());
+            this(
+                    data,
+                    IntStream.range(0, 2 * HOSTS.size()).mapToObj(_ -> TestPorts.free()).toList());
         }
 
         @Override

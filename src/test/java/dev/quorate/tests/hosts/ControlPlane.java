@@ -1,11 +1,11 @@
 package dev.quorate.tests.hosts;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 

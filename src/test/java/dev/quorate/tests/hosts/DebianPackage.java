@@ -1,5 +1,7 @@
 package dev.quorate.tests.hosts;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
@@ -18,6 +20,17 @@ public final class DebianPackage {
     public static void install(TestHost host) throws IOException {
         host.upload(file(), "/root/quorate.deb");
         host.succeed("apt-get install -y /root/quorate.deb");
+    }
+
+    /// Unpacks the package on this machine, and returns the directory that has `bin/quorate`.
+    public static Path unpack(Path directory) throws IOException, InterruptedException {
+        assertThat(
+                        new ProcessBuilder(
+                                        "dpkg-deb", "-x", file().toString(), directory.toString())
+                                .start()
+                                .waitFor())
+                .isZero();
+        return directory.resolve("usr/lib/quorate");
     }
 
     private static synchronized Path file() throws IOException {

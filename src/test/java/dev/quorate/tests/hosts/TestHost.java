@@ -1,8 +1,11 @@
 package dev.quorate.tests.hosts;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.tests.fixture.CommandRun;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
@@ -67,8 +70,14 @@ public final class TestHost {
                 Stream.concat(Stream.of("install", name), Stream.of(names)).toArray(String[]::new));
     }
 
-    /// Powers the host off. Peers see silence, not closed connections. Unsynced writes are not
-    /// lost.
+    /// Restarts the host on a file system of its own.
+    public void useOwnDisk() {
+        assumeTrue(Files.exists(Path.of("/dev/loop-control")), "needs loop devices");
+        script.succeed("disk", name);
+    }
+
+    /// Powers the host off. Peers see silence, not closed connections. Unsynced writes are lost
+    /// only after [#useOwnDisk].
     public void kill() {
         script.succeed("kill", name);
     }

@@ -8,6 +8,8 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /// Minimal Debian hosts with systemd and SSH, run by `src/test/hosts/hosts.sh`. They have no Java,
@@ -64,6 +66,16 @@ public final class TestHosts implements AutoCloseable {
 
     public List<TestHost> all() {
         return IntStream.rangeClosed(1, count).mapToObj(this::host).toList();
+    }
+
+    /// Acts on all hosts at the same time, and waits.
+    public void concurrently(Consumer<TestHost> action) {
+        all().stream()
+                .map(host ->
+                        CompletableFuture.runAsync(
+                                () -> action.accept(host), Thread.ofPlatform()::start))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     /// Returns the address at which the hosts reach this machine.

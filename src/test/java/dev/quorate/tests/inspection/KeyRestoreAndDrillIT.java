@@ -76,6 +76,9 @@ class KeyRestoreAndDrillIT {
     void exportsKeysToOwnerOnlyFile() throws Exception {
         assertThat(fixture.quorate.succeed(keys()).out().lines()).hasSize(KEYS + 1);
         var file = root.resolve("keys.jsonl");
+        assertThat(fixture.quorate.succeed(keys("--to-file", file.toString(), "--dry-run")).out())
+                .contains("Would write %d keys".formatted(KEYS));
+        assertThat(file).doesNotExist();
         fixture.quorate.succeed(keys("--to-file", file.toString()));
 
         assertThat(Files.readAllLines(file)).hasSize(KEYS);

@@ -1,6 +1,5 @@
 package dev.quorate.tests.inspection;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -8,6 +7,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -219,7 +219,11 @@ class RecoveryProtectionIT {
         for (int i = 1; i <= members; i++) {
             text.append(
                     "    - {name: h%d, local: true, address: '::1', clientPort: %d, peerPort: %d, dataDir: %s}\n"
-                            .formatted(i, TestPorts.free(), TestPorts.free(), directory.resolve(name + i)));
+                            .formatted(
+                                    i,
+                                    TestPorts.free(),
+                                    TestPorts.free(),
+                                    directory.resolve(name + i)));
         }
         return Files.writeString(directory.resolve(name + ".yaml"), text);
     }

@@ -1,6 +1,5 @@
 package dev.quorate.tests.kubernetes;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;

@@ -1,11 +1,11 @@
 package dev.quorate.tests.kubernetes;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;

@@ -1,12 +1,12 @@
 package dev.quorate.tests.kubernetes;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.repository.AgeTestKeys;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.adoption.AdoptedCluster;
@@ -149,7 +149,8 @@ class SavedKeysIT {
                     state.resolve("cluster.yaml"),
                     "  drills: {cron: \"* * * * *\"}\n",
                     StandardOpenOption.APPEND);
-            quorate.start(("daemon run --listen 127.0.0.1:" + TestPorts.free() + identity).split(" "));
+            quorate.start(
+                    ("daemon run --listen 127.0.0.1:" + TestPorts.free() + identity).split(" "));
             var runs = state.resolve("records/runs.jsonl");
             AdoptedCluster.await(
                     "the scheduled drill",

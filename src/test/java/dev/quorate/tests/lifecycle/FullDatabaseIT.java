@@ -1,8 +1,8 @@
 package dev.quorate.tests.lifecycle;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;

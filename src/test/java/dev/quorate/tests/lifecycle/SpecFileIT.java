@@ -2,6 +2,7 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 
@@ -9,9 +10,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 
 /// Tests a cluster that is created from the shortest spec, and changes to that spec.
 class SpecFileIT {
@@ -70,6 +73,25 @@ class SpecFileIT {
         assertThat(same.out()).startsWith("Nothing to do");
         assertThat(larger.json().path("changes").findValuesAsString("field"))
                 .containsExactly("hosts[d]");
+    }
+
+    @Test
+    void warnsIfAnEarlierClusterOfTheSameNameHasBackupsInTheStore(@TempDir Path directory)
+            throws IOException {
+        var store = "file://" + Files.createDirectory(directory.resolve("store"));
+        var other = new InProcessCli(directory.resolve("state"));
+        String[] create = {
+            "cluster",
+            "create",
+            "--dry-run",
+            "-f",
+            file(PLAIN + "  backup: {store: '%s'}\n".formatted(store))
+        };
+        assertThat(other.succeed(create).err()).doesNotContain("backups of");
+
+        QUORATE.succeed("backup", "now", "-c", "short", "--store", store);
+
+        assertThat(other.succeed(create).err()).contains("backups of the new cluster will fail");
     }
 
     @Test

@@ -197,6 +197,8 @@ class UpgradeIT {
         var cluster = quorate.create("old", 3, "3.4.23");
         cluster.memberProcesses().getFirst().kill();
         upgrade(cluster, "3.5.35").expectRefusal(REFUSED, "quorate member start old-");
+        quorate.run("cluster", "upgrade", "3.5.35", "-c", "old", "--dry-run")
+                .expectRefusal(REFUSED, "quorate member start old-");
         quorate.succeed("cluster", "apply", "-c", "old", "--yes");
         var endpoint = cluster.endpoints().getFirst();
         for (var user : new String[] {"root", "quorate"}) {

@@ -1,11 +1,11 @@
 package dev.quorate.tests.model;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.manager.simulation.ClusterAction;
 import dev.quorate.manager.simulation.ClusterAction.Mode;
 import dev.quorate.manager.simulation.TestCluster;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.model.Gateway.Answer;
 

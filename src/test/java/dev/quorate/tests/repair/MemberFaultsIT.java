@@ -1,9 +1,9 @@
 package dev.quorate.tests.repair;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Disk;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -292,7 +292,9 @@ class MemberFaultsIT {
                       dataDir: %s
                 """
                         .formatted(
-                                TestPorts.free(), peerPort, fixture.cluster().dataDirectory("local-4"));
+                                TestPorts.free(),
+                                peerPort,
+                                fixture.cluster().dataDirectory("local-4"));
         var changed =
                 Files.writeString(
                         QUORATE.stateRoot().resolve("spare.yaml"),

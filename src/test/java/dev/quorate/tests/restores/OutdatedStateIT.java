@@ -1,9 +1,9 @@
 package dev.quorate.tests.restores;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;

@@ -1,12 +1,12 @@
 package dev.quorate.tests.restores;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
@@ -300,7 +300,8 @@ class RestoreIT {
                           hosts:
                             - {name: one, local: true, clientPort: %d, peerPort: %d, dataDir: %s}
                         """
-                                .formatted(TestPorts.free(), TestPorts.free(), root.resolve("newer")));
+                                .formatted(
+                                        TestPorts.free(), TestPorts.free(), root.resolve("newer")));
         for (var verb : List.of("plan", "run")) {
             var shown = owner.run(restoreOf(verb, "newer", "-f", file.toString())).expect(0);
 

@@ -1,8 +1,8 @@
 package dev.quorate.tests.schedules;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.awaitility.Awaitility;

@@ -1,12 +1,12 @@
 package dev.quorate.tests.schedules;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.schedules.SecondaryCluster.DEADLINE;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;

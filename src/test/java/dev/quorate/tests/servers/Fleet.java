@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /// Six servers, `h1` to `h6`, that all tests in a JVM share. They are deleted when the JVM exits.
 /// Call [#reset] before each test.
@@ -47,7 +46,7 @@ public final class Fleet {
 
     private final TestHosts hosts;
 
-    private Fleet(TestHosts hosts) {
+    Fleet(TestHosts hosts) {
         this.hosts = hosts;
     }
 
@@ -63,15 +62,11 @@ public final class Fleet {
     /// Powers on and connects every server, and removes members, their data, mounts and firewall
     /// rules.
     public Fleet reset() {
-        hosts.all().stream()
-                .map(host ->
-                        CompletableFuture.runAsync(() -> reset(host), Thread.ofPlatform()::start))
-                .toList()
-                .forEach(CompletableFuture::join);
+        hosts.concurrently(Fleet::clean);
         return this;
     }
 
-    private static void reset(TestHost host) {
+    private static void clean(TestHost host) {
         if (host.run("true").exitCode() == 0) {
             host.connect();
         } else {

@@ -1,8 +1,8 @@
 package dev.quorate.tests.servers;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Tests what the daemon repairs on servers, and that it changes nothing while in doubt.
 @Tag("full")
@@ -212,6 +214,81 @@ class ServerRepairIT {
             writer.awaitProgress();
             writer.verifyAllPresent(cluster);
         }
+    }
+
+    @Test
+    void changesNothingWhileTheManagerIsPartitionedWithTheMinority() throws Exception {
+        var cluster =
+                fleet.create(
+                        quorate,
+                        "prod",
+                        3,
+                        5,
+                        "replacement: {grace: {dataLost: 1s, hostLost: 3s}}");
+        quorate.succeed("leader", "move", "prod-1", "-c", "prod", "--yes");
+        quorate.start("daemon", "run", "--listen", "127.0.0.1:" + port);
+        awaitStatus("any point from");
+        var ids = ManagedCluster.each(cluster.status(), "id");
+        var majority = List.of(fleet.host(2), fleet.host(3));
+        var minority =
+                Stream.concat(
+                                Stream.of(fleet.hosts().bridgeAddress()),
+                                Stream.of(1, 4, 5).map(number -> fleet.host(number).address()))
+                        .collect(Collectors.joining(","));
+        var client = fleet.host(2);
+        client.upload(cluster.programs().etcdctl(), "/srv/etcdctl");
+        quorate.succeed(
+                "certs",
+                "issue",
+                "app",
+                "-c",
+                "prod",
+                "--out",
+                client.varLib("etcd/app").toString());
+        var put =
+                "cd /var/lib/etcd/app; /srv/etcdctl --endpoints https://%s:2379 --cacert ca.pem --cert cert.pem --key key.pem put majority written"
+                        .formatted(client.address());
+        var journal = cluster.journalLines();
+
+        try (var writer = RecordingWriter.to(cluster)) {
+            majority.forEach(host ->
+                    host.succeed(
+                            "iptables -A INPUT -s %1$s -j DROP; iptables -A OUTPUT -d %1$s -j DROP"
+                                    .formatted(minority)));
+            await("a write to the majority", () -> client.run(put), run -> run.exitCode() == 0);
+            awaitProbeAfter(GRACE.multipliedBy(5));
+
+            System.out.println(status().expect(4));
+            quorate.run("member", "replace", "prod-2", "-c", "prod", "--yes").expect(6);
+            System.out.println(
+                    quorate.run("dr", "recover-quorum", "-c", "prod", "--confirm", "prod")
+                            .expectRefusal(6, "--override unreachable-hosts"));
+            assertThat(cluster.journalLines()).isEqualTo(journal);
+
+            majority.forEach(host -> host.succeed("iptables -F"));
+            awaitHealthy(cluster, "id", ids.toArray(String[]::new));
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+        await(
+                "the majority's write in the archive",
+                () ->
+                        quorate.run(
+                                        "restore",
+                                        "keys",
+                                        "-c",
+                                        "prod",
+                                        "--latest",
+                                        "--key",
+                                        "majority",
+                                        "--values")
+                                .out(),
+                out -> out.contains("written"));
+        assertThat(
+                        quorate.succeed("backup", "window", "-c", "prod", "-o", "json")
+                                .json()
+                                .required("gaps"))
+                .isEmpty();
     }
 
     @Test

@@ -1,6 +1,5 @@
 package dev.quorate.tests.state;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.app.AppContext;
 import dev.quorate.manager.json.JsonFormat;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.tests.adoption.AdoptedCluster;
@@ -25,11 +25,15 @@ import dev.quorate.tests.fixture.StateEtcd;
 import dev.quorate.tests.repair.DaemonTestCluster;
 import dev.quorate.tests.servers.Fleet;
 
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -53,6 +57,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Tests two daemons that have their state in etcd and share only the backup store.
 class SharedDaemonsIT {
     private static final Duration OUTAGE = Duration.ofMinutes(1);
+    private static final String THREE_MEMBERS = "three-state-members";
 
     @TempDir private Path directory;
 
@@ -64,8 +69,10 @@ class SharedDaemonsIT {
     private Quorate second;
 
     @BeforeEach
-    void startState() throws Exception {
-        state = StateEtcd.start(directory.resolve("state"));
+    void startState(TestInfo test) throws Exception {
+        state =
+                StateEtcd.start(
+                        directory.resolve("state"), test.getTags().contains(THREE_MEMBERS) ? 3 : 1);
         clusters.add(state.etcd());
         var variables = state.variables();
         first = Quorate.forTheClass(variables);
@@ -107,6 +114,45 @@ class SharedDaemonsIT {
 
             awaitArchiver(standby);
 
+            assertAllRestorable(prod, writer);
+        }
+    }
+
+    /// Each member fails once, so the leader and the member that each daemon uses are among them.
+    @ParameterizedTest(name = "frozen: {0}")
+    @ValueSource(booleans = {false, true})
+    @Tag("full")
+    @Tag(THREE_MEMBERS)
+    void worksAndTakesOverWhileTheStateClusterLacksAMember(boolean frozen) throws Exception {
+        var etcd = etcd("prod", Transport.MUTUAL_TLS);
+        var prod = new AdoptedCluster(first, etcd, directory);
+        var active = start(first);
+        awaitArchiver(active);
+        try (var writer = RecordingWriter.to(etcd.endpoints(), etcd.credentials())) {
+            for (var number = 1; number <= 3; number++) {
+                var standby = start(number % 2 == 1 ? second : first);
+                var member = state.etcd().member(number);
+                var survivor = state.etcd().member(number % 3 + 1);
+                if (frozen) {
+                    member.freeze();
+                } else {
+                    member.kill();
+                }
+                Awaitility.await("a leader")
+                        .atMost(OUTAGE)
+                        .ignoreExceptions()
+                        .until(() ->
+                                state.etcd().etcdctl(survivor, "put", "probe", "1").contains("OK"));
+
+                second.succeed("backup", "now", "-c", "prod");
+                active.kill();
+                awaitArchiver(standby);
+                active = standby;
+
+                member.kill();
+                member.start();
+                state.etcd().awaitReady();
+            }
             assertAllRestorable(prod, writer);
         }
     }

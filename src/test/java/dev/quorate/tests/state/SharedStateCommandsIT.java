@@ -1,6 +1,5 @@
 package dev.quorate.tests.state;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.AppContext;
@@ -10,11 +9,14 @@ import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.StateEtcd;
 
 import org.junit.jupiter.api.AfterAll;
@@ -536,5 +538,33 @@ class SharedStateCommandsIT {
         files.succeed("backup", "now", "-c", "second");
         files.succeed("state", "migrate", "--to", url, "--yes");
         shared.succeed("backup", "verify", "-c", "prod");
+    }
+
+    @Test
+    @Tag("full")
+    void killedMigrationLeavesNoDecryptedKeys() throws Exception {
+        machine("a", state.variables("killed"))
+                .succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
+        var other = Quorate.forTheClass(state.variables("killed"));
+        try {
+            var keys = "grep -rls 'PRIVATE KEY' '%s' || true".formatted(other.stateRoot());
+            String[] migrate = {"state", "migrate", "--to", state.url("resumed"), "--yes"};
+            var migration = other.startThrough(List.of("setsid"), migrate);
+            assertThat(migration.awaitCondition(() -> !shell(keys).isEmpty()))
+                    .as(migration.errors())
+                    .isTrue();
+
+            shell("kill -KILL -- -" + migration.pid());
+
+            migration.await().expect(137);
+            AdoptedCluster.await("the deletion of the keys", () -> shell(keys), String::isEmpty);
+            AdoptedCluster.await(
+                    "the expiry of the locks",
+                    () -> other.run(migrate),
+                    run -> run.exitCode() == 0);
+            machine("b", state.variables("resumed")).succeed("backup", "now", "-c", "prod");
+        } finally {
+            other.remove();
+        }
     }
 }

@@ -1,9 +1,9 @@
 package dev.quorate.tests.store;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;

@@ -2,14 +2,15 @@ package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.ManagerIdentity;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StateMigration;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
+import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,10 +34,9 @@ public record StateService(AppContext app) {
         var to = target(url, from);
         var connections = new ArrayList<SharedStates>();
         // Each connection starts without local copies, so that its files come from etcd.
-        var scratch =
-                Files.createTempDirectory(
-                        ManagerState.open(app.stateRoot()).scratch(), "migration");
-        try {
+        var scratch = ScratchDirectory.at(ManagerState.open(app.stateRoot()).scratch()).newFile();
+        try (var _ = deleteOnExit(scratch);
+                Closeable _ = () -> connections.forEach(SharedStates::close)) {
             var source = open(from, scratch.resolve("source"), connections);
             var migration =
                     new StateMigration(
@@ -51,10 +51,22 @@ public record StateService(AppContext app) {
                 }
             }
             return new Migration(from, to, source.clusters(), change, warnings);
-        } finally {
-            connections.forEach(SharedStates::close);
-            DurableFiles.deleteTree(scratch);
         }
+    }
+
+    /// The copies include decrypted keys. A shell outside this process group deletes them when its
+    /// input closes, which SIGKILL also causes. After a power failure, [ScratchDirectory] does.
+    private static Closeable deleteOnExit(Path directory) throws IOException {
+        var script = "trap '' TERM; read -r _; rm -rf -- \"$0\"";
+        var input =
+                new ProcessBuilder("setsid", "sh", "-c", script, directory.toString())
+                        .start()
+                        .getOutputStream();
+        return () -> {
+            try (input) {
+                DurableFiles.deleteTree(directory);
+            }
+        };
     }
 
     private String target(String url, String from) {

@@ -1,7 +1,7 @@
 package dev.quorate.app;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
 

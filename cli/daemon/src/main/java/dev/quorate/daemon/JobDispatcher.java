@@ -79,8 +79,8 @@ final class JobDispatcher implements AutoCloseable {
         if (pollDue.expired()) {
             pollDue = Deadline.after(POLL_INTERVAL);
             var now = clock.instant();
-            if (now.isBefore(polledAt)) {
-                // The clock moved back, so all timers must be recomputed.
+            if (now.isBefore(polledAt) || now.isAfter(polledAt.plus(RETRY_DELAY))) {
+                // The clock was set, so all timers must be recomputed.
                 stamps.replaceAll((_, _) -> List.of());
             }
             polledAt = now;
@@ -124,7 +124,7 @@ final class JobDispatcher implements AutoCloseable {
                         .schedule(state, kind)
                         .flatMap(schedule -> nextRun(schedule, now, delay));
         if (nextRun.isPresent()) {
-            scheduler.set(state.name(), kind, nextRun.get());
+            scheduler.set(state.name(), kind, Duration.between(now, nextRun.get()));
         } else {
             scheduler.cancel(state.name(), kind);
         }
@@ -147,7 +147,7 @@ final class JobDispatcher implements AutoCloseable {
         }
         if (!automation.stateAvailable()
                 || (kind != JobType.SNAPSHOT && !backgroundJobs.tryAcquire())) {
-            scheduler.set(name, kind, clock.instant().plus(Schedule.DEFERRAL_RETRY_INTERVAL));
+            scheduler.set(name, kind, Schedule.DEFERRAL_RETRY_INTERVAL);
             return;
         }
         try {
@@ -160,7 +160,7 @@ final class JobDispatcher implements AutoCloseable {
                     .addKeyValue("job", kind.text())
                     .setCause(problem)
                     .log("job failed: {}", problem.getMessage());
-            scheduler.set(name, kind, clock.instant().plus(RETRY_DELAY));
+            scheduler.set(name, kind, RETRY_DELAY);
         } finally {
             if (kind != JobType.SNAPSHOT) {
                 backgroundJobs.release();

@@ -14,6 +14,7 @@ import org.quartz.impl.StdSchedulerFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.Properties;
@@ -100,14 +101,14 @@ final class JobScheduler implements AutoCloseable {
     }
 
     /// Sets the timer of a job, replacing any earlier timer.
-    void set(String cluster, JobType job, Instant at) {
+    void set(String cluster, JobType job, Duration delay) {
         var key = JobKey.jobKey(job.name(), cluster);
         var detail = JobBuilder.newJob(SerialJob.class).withIdentity(key).build();
         var trigger =
                 TriggerBuilder.newTrigger()
                         .withIdentity(job.name(), cluster)
                         .forJob(key)
-                        .startAt(Date.from(at))
+                        .startAt(Date.from(Instant.now().plus(delay)))
                         .build();
         try {
             scheduler.scheduleJob(detail, Set.of(trigger), true);

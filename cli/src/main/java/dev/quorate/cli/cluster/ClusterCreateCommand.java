@@ -115,6 +115,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
                     _ ->
                             PlanView.printDryRun(
                                     terminal, plan.request().command(), dryRun.preview(), summary));
+            requireComplete(dryRun.preview());
         } else {
             print(
                     creator.apply(plan, change.timeouts(), caller(), terminal),

@@ -7,6 +7,7 @@ import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.plan.model.Decision.Refuse;
 
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,9 @@ public final class ClusterPlanCommand extends BaseCommand {
             AppContext.requireNotDestroyed(cluster);
             var plan = service.planApply(cluster, file, List.of(), terminal);
             PlanView.printDryRun(terminal, plan, output.format);
+            if (plan.preview().end() instanceof Refuse refuse) {
+                terminal.next(refuse.remedy());
+            }
             ClusterApplyCommand.printDrift(terminal, cluster.name(), service.flagDrift(plan));
         }
         return ExitCode.DONE;

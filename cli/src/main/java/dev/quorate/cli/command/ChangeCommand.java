@@ -10,6 +10,8 @@ import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Decision.Refuse;
 
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +59,9 @@ public abstract class ChangeCommand extends BaseCommand {
         check.requireFor(plan.preview(), terminal);
         check.requireLogins(plan.current(), terminal);
         if (change.dryRun) {
+            plan.requireAllowed();
             PlanView.printDryRun(terminal, plan, output.format);
+            requireComplete(plan.preview());
             return ExitCode.DONE;
         }
         PlanView.print(terminal, plan);
@@ -67,6 +71,13 @@ public abstract class ChangeCommand extends BaseCommand {
         }
         print(services().changes().apply(plan, change.timeouts(), caller(), terminal), outcome);
         return ExitCode.DONE;
+    }
+
+    /// Fails a dry run whose steps end in a refusal, as the real run would fail.
+    protected static void requireComplete(PlanPreview preview) {
+        if (preview.end() instanceof Refuse refuse) {
+            throw new AfterOutputException(refuse.error());
+        }
     }
 
     /// Confirms and applies a change to the pause settings, unless this is a dry run.

@@ -76,9 +76,6 @@ public final class PlanView {
             Terminal terminal, String command, PlanPreview preview, String summary) {
         printSteps(terminal, command, preview);
         terminal.data(preview.steps().isEmpty() ? withoutSteps(preview.end()) : summary);
-        if (preview.end() instanceof Refuse refuse) {
-            terminal.next(refuse.remedy());
-        }
     }
 
     /// Prints a plan that is about to be confirmed.

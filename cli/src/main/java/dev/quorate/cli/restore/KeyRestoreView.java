@@ -79,7 +79,9 @@ record KeyRestoreView(Terminal terminal, Format format) {
                 format,
                 _ ->
                         terminal.data(
-                                "Wrote %s to %s"
+                                (export.dryRun()
+                                                ? "Would write %s to %s. Nothing was changed."
+                                                : "Wrote %s to %s")
                                         .formatted(
                                                 Text.count(export.keys(), "key"), export.file())));
     }

@@ -113,7 +113,7 @@ public final class RestoreKeysCommand extends BaseCommand {
                     return restore(service, service.plan(selection, into, policy, access), view);
                 }
                 if (file != null) {
-                    view.export(service.export(selection, file));
+                    view.export(service.export(selection, file, change.dryRun));
                 } else {
                     view.keys(selection, values);
                 }

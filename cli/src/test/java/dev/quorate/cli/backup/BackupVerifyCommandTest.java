@@ -57,7 +57,8 @@ class BackupVerifyCommandTest {
         var own = Files.readString(identity);
         Files.writeString(identity, "{\"format\": 2, \"managerUid\": \"x\"}");
 
-        assertThat(verify()).contains("results will not be saved");
+        assertThat(shell.run("backup", "verify", "-c", "dev").err())
+                .contains("newer Quorate version");
         assertThat(cursor).doesNotExist();
 
         Files.writeString(identity, own);

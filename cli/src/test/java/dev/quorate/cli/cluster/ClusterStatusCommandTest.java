@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.ResultJson;
@@ -12,6 +11,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.ClusterRecord.State;
 
 import org.junit.jupiter.api.AfterEach;

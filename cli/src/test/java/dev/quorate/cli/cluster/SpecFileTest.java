@@ -1,6 +1,5 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
@@ -8,6 +7,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.Test;

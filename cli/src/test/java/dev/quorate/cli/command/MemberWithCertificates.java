@@ -1,6 +1,5 @@
 package dev.quorate.cli.command;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.certs.SerialNumbers;
 import dev.quorate.certs.TlsCredentials;
@@ -11,6 +10,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;

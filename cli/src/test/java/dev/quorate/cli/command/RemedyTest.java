@@ -496,6 +496,15 @@ class RemedyTest {
         assertThat(plan.err()).contains("next:  ");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster upgrade 3.7.3", "cluster scale 3", "cluster apply"})
+    void refusedDryRunExitsLikeTheCommand(String command) {
+        var dryRun = shell.run((command + " -c dev --dry-run").split(" "));
+
+        assertThat(dryRun.exit()).as(dryRun.err()).isEqualTo(6);
+        assertThat(shell.run((command + " -c dev --yes").split(" ")).err()).endsWith(dryRun.err());
+    }
+
     @Test
     void lostQuorumReportsRestorableRevision() throws IOException {
         var unknown = shell.run("cluster", "plan", "dev");

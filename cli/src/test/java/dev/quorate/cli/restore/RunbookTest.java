@@ -1,11 +1,11 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.DnsLabel;
 
 import org.junit.jupiter.api.BeforeEach;

@@ -72,10 +72,15 @@ public record ManagerIdentity(
         var identity = new StateRecord<>(store, KEY, ManagerIdentity.class).readEssential();
         identity.filter(found -> found.movedTo().isPresent())
                 .ifPresent(moved -> moved.requireCurrent(store));
-        if (identity.isPresent() && identity.get().format() > FORMAT) {
+        identity.ifPresent(found -> found.requireSupported(store));
+    }
+
+    /// Refuses a newer format, which this version could misreport or damage.
+    public void requireSupported(StateStore store) {
+        if (format > FORMAT) {
             throw ErrorCode.STATE_TOO_NEW.error(
-                    "cannot write to state directory %s: it was written by a newer Quorate version (format %d, this version writes %d)"
-                            .formatted(store.location(""), identity.get().format(), FORMAT),
+                    "cannot use the state in %s: it was written by a newer Quorate version (format %d; this version supports up to %d)"
+                            .formatted(store.location(""), format, FORMAT),
                     "use the newer Quorate version, or set QUORATE_HOME to another directory");
         }
     }

@@ -1,6 +1,5 @@
 package dev.quorate.manager.control;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.control.Cluster.ClusterPorts;
@@ -15,6 +14,7 @@ import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.value.MemberId;

@@ -1,6 +1,5 @@
 package dev.quorate.manager.observe;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.AlternativeName;
@@ -15,6 +14,7 @@ import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 

@@ -1,6 +1,5 @@
 package dev.quorate.manager.observe;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
@@ -14,6 +13,7 @@ import dev.quorate.manager.etcd.MemberList.EtcdMember;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 

@@ -1,5 +1,7 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
@@ -9,6 +11,7 @@ import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -91,6 +94,24 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
             progress.remark(
                     "backups of an earlier cluster \"%s\" exist; new backups go to %s"
                             .formatted(cluster.name(), path));
+        }
+    }
+
+    /// Returns whether the folder of a new cluster has backups that its key did not sign. An
+    /// unreachable store is only a warning.
+    public static boolean belongsToAnother(
+            StoreAddress address, String cluster, SigningKey key, ProgressListener progress)
+            throws IOException {
+        try (var store = Stores.open(address)) {
+            BackupRepository.open(store, cluster).requireOwner("", key.verifyingKey());
+            return false;
+        } catch (OperatorException failed) {
+            if (failed.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
+                return true;
+            }
+            // The data may come from a copy of the store. Recovery must not wait for the original.
+            progress.warning("backups of the new cluster may fail: " + failed.problem());
+            return false;
         }
     }
 }

@@ -13,6 +13,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.plan.PlanPreview;
@@ -22,6 +23,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 
 import org.jspecify.annotations.Nullable;
@@ -72,10 +74,25 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
         OperationWait.awaitFree(app, request.name(), lockTimeout, progress);
         var clusters = app.clusters();
         var interrupted = interrupted(clusters, request.name());
-        return new Plan(
-                request,
-                app.checkSharing(spec(clusters, request, interrupted), progress),
-                interrupted.isPresent());
+        var spec = app.checkSharing(spec(clusters, request, interrupted), progress);
+        if (interrupted.isEmpty()) {
+            clusters.requireNameUnused(spec.name());
+            warnOfUsedFolder(spec, progress);
+        }
+        return new Plan(request, spec, interrupted.isPresent());
+    }
+
+    /// In the state directory, another store is chosen instead.
+    private void warnOfUsedFolder(ManagedSpec spec, ProgressListener progress) throws IOException {
+        var own = new StoreAddress.Directory(app.managerState().store());
+        var address = spec.backup().store().orElse(own);
+        if (!address.equals(own)
+                && ClusterStore.belongsToAnother(
+                        address, spec.name(), SigningKey.create(), progress)) {
+            progress.warning(
+                    "backups of the new cluster will fail: %s/%s has the backups of an earlier cluster; choose another name, or another prefix in backup.store"
+                            .formatted(address, spec.name()));
+        }
     }
 
     /// Returns the steps that [#apply] would take.

@@ -58,7 +58,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
     }
 
     /// The result of an export.
-    public record Export(String file, long keys) {}
+    public record Export(String file, long keys, boolean dryRun) {}
 
     /// The planned writes to a cluster.
     public record Plan(String cluster, BackupKeys keys, KeyDiff diff, KeyRestoreJournal journal) {
@@ -125,16 +125,21 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
     }
 
     /// Writes the keys to a new file with mode 0600, one [KeyItem] per line.
-    public Export export(Selection selection, Path path) throws IOException, InterruptedException {
+    public Export export(Selection selection, Path path, boolean dryRun)
+            throws IOException, InterruptedException {
         var file = path.toAbsolutePath().normalize();
         if (Files.exists(file)) {
             throw ErrorCode.FILE_EXISTS.error(
                     file + " already exists",
                     "choose another file name, or move the existing file");
         }
+        long[] count = {0};
+        if (dryRun) {
+            selection.keys().forEach(_ -> count[0]++);
+            return new Export(file.toString(), count[0], true);
+        }
         var partial = file.resolveSibling("." + file.getFileName() + ".partial");
         Files.deleteIfExists(partial);
-        long[] count = {0};
         try (var channel = DurableFiles.create(partial)) {
             var out = new BufferedOutputStream(Channels.newOutputStream(channel));
             selection
@@ -151,7 +156,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
         } finally {
             Files.deleteIfExists(partial);
         }
-        return new Export(file.toString(), count[0]);
+        return new Export(file.toString(), count[0], false);
     }
 
     /// Compares the keys with a cluster without changing anything.

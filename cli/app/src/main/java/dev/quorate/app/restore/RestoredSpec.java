@@ -1,14 +1,12 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.repository.BackupRepository;
-import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.release.install.KnownFlags;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -135,16 +133,6 @@ record RestoredSpec(
                 app.clusters()
                         .inheritedSigner(cluster.name(), Restorer.origin(plan))
                         .orElseGet(SigningKey::create);
-        try (var store = Stores.open(address)) {
-            BackupRepository.open(store, cluster.name()).requireOwner("", key.verifyingKey());
-            return false;
-        } catch (OperatorException failed) {
-            if (failed.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
-                return true;
-            }
-            // The data may come from a copy of the store. Recovery must not wait for the original.
-            progress.warning("backups of the new cluster may fail: " + failed.problem());
-            return false;
-        }
+        return ClusterStore.belongsToAnother(address, cluster.name(), key, progress);
     }
 }

@@ -263,6 +263,11 @@ public final class ClusterCollector implements ReconcileListener {
         var lifecycle = lifecycle();
         if (lifecycle != State.ACTIVE) {
             monitoredAt = clock.instant();
+            // A creation or destruction is a problem only if its command has exited.
+            if (lifecycle != State.RESTORING
+                    && read(() -> state.locks().holder(Role.OPERATION).isPresent(), false)) {
+                return Optional.of(List.of());
+            }
             var kept = lifecycle == State.RESTORING ? active : List.<Condition>of();
             return Optional.of(
                     Conditions.lifecycle(lifecycle).map(added -> with(kept, added)).orElse(kept));

@@ -33,7 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// The manager's state: a [StateStore] for what managers share, and `$QUORATE_HOME` for the files
 /// of this machine. By default, the store is the same directory.
 ///
-/// State that a newer version has written can be read but not written.
+/// State that a newer version has written is refused.
 public final class ManagerState {
     /// The key of the file with the SSH host keys that `host trust` recorded.
     public static final String KNOWN_HOSTS = "known_hosts";
@@ -62,6 +62,7 @@ public final class ManagerState {
         this.root = root;
         this.store = store;
         this.identity = identity(ManagerIdentity.KEY).readEssential();
+        identity.ifPresent(found -> found.requireSupported(store));
     }
 
     /// Opens a state directory that is its own store. A missing directory reads as empty and is

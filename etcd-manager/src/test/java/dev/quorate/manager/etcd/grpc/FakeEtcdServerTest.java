@@ -1,12 +1,12 @@
 package dev.quorate.manager.etcd.grpc;
 
-import dev.quorate.manager.spec.local.TestPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.Test;

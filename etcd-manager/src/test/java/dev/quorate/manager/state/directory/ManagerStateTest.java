@@ -65,26 +65,25 @@ class ManagerStateTest {
     }
 
     @Test
-    void directoryOfNewerVersionIsReadOnly() throws IOException {
-        var cluster = ManagerState.open(directory).newCluster("dev");
+    void refusesDirectoryOfNewerVersionEvenIfItIsAlreadyOpen() throws IOException {
+        var stateDirectory = ManagerState.open(directory);
+        var cluster = stateDirectory.newCluster("dev");
         cluster.locks().take(Role.OPERATION, "cluster create dev", "ann").close();
         Files.writeString(
                 directory.resolve("instance.json"), "{\"format\": 2, \"managerUid\": \"x\"}");
 
-        var stateDirectory = ManagerState.open(directory);
-
-        assertThat(stateDirectory.managerUid()).isEqualTo("x");
         assertThat(cluster.writable()).isFalse();
         assertThat(cluster.locks().holder(Role.OPERATION)).isEmpty();
         for (ThrowingCallable write :
                 List.<ThrowingCallable>of(
+                        () -> ManagerState.open(directory),
                         stateDirectory::lock,
                         stateDirectory::lockPorts,
                         () -> cluster.locks().take(Role.OPERATION, "cluster apply", "ann"),
                         () -> restoreKeys(cluster))) {
             assertThatExceptionOfType(OperatorException.class)
                     .isThrownBy(write)
-                    .withMessageContaining("format 2, this version writes 1");
+                    .withMessageContaining("format 2; this version supports up to 1");
         }
     }
 

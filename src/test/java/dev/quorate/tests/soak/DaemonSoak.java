@@ -1,0 +1,216 @@
+package dev.quorate.tests.soak;
+
+import static dev.quorate.tests.adoption.SnapshotComparison.getAll;
+import static dev.quorate.tests.adoption.SnapshotComparison.keys;
+import static dev.quorate.tests.adoption.SnapshotComparison.keysIn;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.tests.fixture.AdjustableClock;
+import dev.quorate.tests.fixture.FaultyProxy;
+import dev.quorate.tests.fixture.FaultyProxy.Action;
+import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.fixture.MinioServer;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.hosts.DebianPackage;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Runs the packaged daemon for an hour, in which its wall clock advances by 30 days, and checks
+/// that its use of resources levels off. `-Dsoak.days` changes the length.
+class DaemonSoak {
+    private static final int DAYS = Integer.getInteger("soak.days", 30);
+    private static final Duration HOUR = Duration.ofSeconds(5);
+    private static final int WINDOW_DAYS = 3;
+    private static final int KEYS = 500;
+    private static final String SPEC =
+            """
+            apiVersion: quorate.dev/v1
+            kind: EtcdCluster
+            metadata: {name: prod}
+            spec:
+              version: 3.6.16
+              members: 3
+              hosts: [{name: a, local: true}, {name: b, local: true}, {name: c, local: true}]
+              drills: {cron: "0 2 * * *"}
+              backup:
+                store: s3://primary
+                s3: {endpoint: "%1$s", pathStyle: true}
+                secondary: {store: "s3://secondary", s3: {endpoint: "%1$s", pathStyle: true}}
+                archive: {flushEvery: 1s}
+                retention: {keep: 3, window: %2$dd, hourly: 12, daily: 5, weekly: 0}
+            """;
+
+    @RegisterExtension
+    private static final Quorate QUORATE =
+            Quorate.forTheClass(
+                    Map.of(
+                            "AWS_ACCESS_KEY_ID",
+                            MinioServer.ROOT.accessKeyId(),
+                            "AWS_SECRET_ACCESS_KEY",
+                            MinioServer.ROOT.secretAccessKey()));
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    @AutoClose private MinioServer minio;
+    @AutoClose private FaultyProxy proxy;
+    private ManagedCluster cluster;
+    private AdjustableClock clock;
+    private final int port = TestPorts.free();
+    private final AtomicLong acknowledged = new AtomicLong();
+
+    @BeforeEach
+    void createCluster() throws Exception {
+        minio = new MinioServer(directory.resolve("minio"));
+        for (var bucket : List.of("primary", "secondary")) {
+            minio.admin().createBucket(request -> request.bucket(bucket));
+        }
+        proxy = FaultyProxy.inFrontOf(minio.endpoint());
+        var spec =
+                Files.writeString(
+                        directory.resolve("prod.yaml"),
+                        SPEC.formatted(proxy.endpoint(), WINDOW_DAYS));
+        QUORATE.succeedInSubprocess("cluster", "create", "-f", spec.toString());
+        cluster = QUORATE.cluster("prod", "3.6.16");
+        clock = AdjustableClock.in(directory);
+    }
+
+    @Test
+    void resourceUseLevelsOffAndTheWindowIsRestorable() throws Exception {
+        var program = DebianPackage.unpack(directory.resolve("package"));
+        var daemon =
+                QUORATE.start(
+                        clock.launcher(program), "daemon", "run", "--listen", "127.0.0.1:" + port);
+        var usage = new DailyUsage(program, daemon.pid(), QUORATE.stateRoot(), minio, proxy);
+        var endpoints = cluster.endpoints();
+        var dayEnds = new ArrayList<Long>();
+        try (var client = KeyValueClient.of(endpoints, cluster.tls(), Duration.ofSeconds(5));
+                var writer = Executors.newSingleThreadScheduledExecutor()) {
+            var _ = writer.scheduleAtFixedRate(() -> write(client), 0, 100, TimeUnit.MILLISECONDS);
+            for (var day = 0; day < DAYS; day++) {
+                passDay(day);
+                assertThat(daemon.isRunning()).as(daemon.errors()).isTrue();
+                dayEnds.add(acknowledged.get());
+                if (day > WINDOW_DAYS) {
+                    // etcd keeps the window's history, with which the restores are compared.
+                    cluster.etcdctl(
+                            endpoints.getFirst(),
+                            "compact",
+                            "--command-timeout=60s",
+                            dayEnds.get(day - WINDOW_DAYS - 1).toString());
+                }
+                usage.sample();
+                Files.writeString(Path.of("target/soak.md"), usage.table());
+            }
+        }
+
+        long last = acknowledged.get();
+        for (var bucket : List.of("primary", "secondary")) {
+            await("the last write in " + bucket)
+                    .atMost(Duration.ofMinutes(3))
+                    .pollInSameThread()
+                    .untilAsserted(() -> assertRestores(bucket, last));
+            for (var revision :
+                    new Random().longs(10, dayEnds.get(DAYS - 1 - WINDOW_DAYS), last).toArray()) {
+                assertRestores(bucket, revision);
+            }
+        }
+        QUORATE.start(clock, "backup", "verify", "-c", "prod", "--all").await().expect(0);
+        assertThat(ManagedCluster.each(cluster.status(), "state"))
+                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+        usage.assertLevel();
+    }
+
+    private void write(KeyValueClient client) {
+        var random = ThreadLocalRandom.current();
+        var key = "/app/%d/value".formatted(random.nextInt(KEYS));
+        var value = new byte[200];
+        random.nextBytes(value);
+        try {
+            if (random.nextInt(10) == 0) {
+                var _ = client.delete(key);
+            } else {
+                acknowledged.set(client.put(key, value));
+            }
+        } catch (EtcdException duringAFault) {
+            // etcd's own history shows whether the write was applied.
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void passDay(int day) throws IOException {
+        for (var hour = 1; hour <= 24; hour++) {
+            await().pollDelay(HOUR).forever().until(() -> true);
+            clock.set(Duration.ofDays(day).plusHours(hour));
+            if (hour == 3) {
+                injectFault(day);
+            } else if (hour == 7) {
+                proxy.setBehavior(Action.Forward::new);
+            } else if (hour > 7) {
+                try (var page =
+                        URI.create("http://127.0.0.1:%d/metrics".formatted(port))
+                                .toURL()
+                                .openStream()) {
+                    assertThat(page.readAllBytes()).isNotEmpty();
+                }
+            }
+        }
+    }
+
+    private void injectFault(int day) throws IOException {
+        var host = List.of("a", "b", "c").get(day % 3);
+        switch (day % 5) {
+            case 1 -> cluster.process(host).kill();
+            case 2 ->
+                    proxy.setBehavior(request ->
+                            request.target().startsWith("/primary")
+                                    ? new Action.Answer(503, "SlowDown")
+                                    : new Action.Forward(request));
+            case 3 -> cluster.wipe(host);
+            case 4 ->
+                    proxy.setBehavior(request ->
+                            request.method().equals("PUT")
+                                    ? new Action.DropResponse(request)
+                                    : new Action.Forward(request));
+            default -> {}
+        }
+    }
+
+    private void assertRestores(String bucket, long revision) throws Exception {
+        var file = directory.resolve("restored.db");
+        Files.deleteIfExists(file);
+        var command =
+                "restore run -c prod --to-revision %d --to-file %s --yes --store s3://%s --s3-path-style --s3-endpoint %s"
+                        .formatted(revision, file, bucket, minio.endpoint());
+        QUORATE.succeedInSubprocess(command.split(" "));
+        assertThat(keysIn(file, directory))
+                .as(command)
+                .isNotEmpty()
+                .isEqualTo(keys(cluster.etcdctl(cluster.endpoints().getFirst(), getAll(revision))));
+    }
+}
