@@ -70,6 +70,8 @@
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheNoticeResourceTransformer">
                                     <projectName>Quorate</projectName>
+                                    <!-- The default has the current year, so the jar would not be reproducible. -->
+                                    <copyright>Quorate includes libraries with the following notices.</copyright>
                                 </transformer>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
                                     <resource>META-INF/LICENSE.md</resource>
@@ -158,16 +160,82 @@
             </dependencies>
         </profile>
         <profile>
-            <!-- Builds a .deb, a .tar.gz and a container image in target, each with a Java runtime. -->
+            <!-- Builds a .deb, an .rpm, a .tar.gz and a container image in target, each with a Java runtime. -->
             <id>dist</id>
             <properties>
                 <image.skip>false</image.skip>
                 <image.repository>localhost/quorate</image.repository>
                 <!-- The etcd release in the image; empty for the default version. -->
                 <image.etcd/>
+                <release.maintainer/>
+                <release.url/>
             </properties>
+            <dependencies>
+                <!-- quorate-picocli contains this library, so the bill of materials and the licenses must list it. -->
+                <dependency>
+                    <groupId>info.picocli</groupId>
+                    <artifactId>picocli</artifactId>
+                    <version>${picocli.version}</version>
+                    <scope>provided</scope>
+                </dependency>
+            </dependencies>
             <build>
                 <plugins>
+                    <plugin>
+                        <groupId>org.cyclonedx</groupId>
+                        <artifactId>cyclonedx-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <goals>
+                                    <goal>makeBom</goal>
+                                </goals>
+                                <configuration>
+                                    <projectType>application</projectType>
+                                    <outputFormat>json</outputFormat>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.codehaus.mojo</groupId>
+                        <artifactId>license-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <phase>prepare-package</phase>
+                                <goals>
+                                    <goal>add-third-party</goal>
+                                </goals>
+                                <configuration>
+                                    <outputDirectory>${lib.directory}/licenses</outputDirectory>
+                                    <excludedGroups>dev.quorate</excludedGroups>
+                                    <excludedScopes>test</excludedScopes>
+                                    <failOnMissing>true</failOnMissing>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-dependency-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <!-- In the single jar, license files of the same name replace each other. -->
+                                <id>license-texts</id>
+                                <phase>prepare-package</phase>
+                                <goals>
+                                    <goal>unpack-dependencies</goal>
+                                </goals>
+                                <configuration>
+                                    <outputDirectory>${lib.directory}/licenses</outputDirectory>
+                                    <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+                                    <includeScope>runtime</includeScope>
+                                    <excludeGroupIds>dev.quorate</excludeGroupIds>
+                                    <includes>**/*LICENSE*,**/*NOTICE*</includes>
+                                    <excludes>**/*.class</excludes>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-antrun-plugin</artifactId>
@@ -180,7 +248,17 @@
                                 </goals>
                                 <configuration>
                                     <target>
+                                        <copy todir="${lib.directory}/licenses">
+                                            <fileset dir="${project.basedir}/src/dist/licenses"/>
+                                        </copy>
+                                        <copy file="${project.basedir}/../LICENSE" tofile="${lib.directory}/licenses/Apache-2.0.txt"/>
+                                        <exec executable="find" failonerror="true" dir="${lib.directory}/licenses">
+                                            <arg line=". -empty -delete"/>
+                                        </exec>
                                         <exec executable="${project.basedir}/src/dist/build" failonerror="true">
+                                            <env key="RELEASE_MAINTAINER" value="${release.maintainer}"/>
+                                            <env key="RELEASE_URL" value="${release.url}"/>
+                                            <env key="IMAGE_REPOSITORY" value="${image.repository}"/>
                                             <arg value="${lib.directory}/quorate.jar"/>
                                             <arg value="${project.version}"/>
                                             <arg value="${project.build.directory}"/>

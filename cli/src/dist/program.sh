@@ -11,6 +11,15 @@ JAVA_HOME=${JAVA25_HOME:-${JAVA_HOME:-}}
 # shellcheck source=cli/bin/find-java.sh
 . "$root/cli/bin/find-java.sh"
 find_java
+java_version=${java_version//\"/}
+
+# Raise this after each quarterly security update of the JDK.
+java_minimum=25.0.5
+
+warn_of_old_java() {
+    printf '%s\n' "$java_minimum" "$java_version" | sort -CV ||
+        echo "warning: the bundled JDK $java_version is older than $java_minimum and may lack security fixes; set JAVA25_HOME to a newer JDK" >&2
+}
 
 # Installs the launcher, the jar $2 and its native library into the directory $1.
 install_program() {
@@ -19,6 +28,8 @@ install_program() {
     install -D -m 644 -t "$1/bin" "$root"/cli/bin/{find-java.sh,hot-methods.json}
     install -D -m 644 "$jar" "$1/lib/quorate.jar"
     install -D -m 644 -t "$1/lib/native/$(uname -m)" "$(dirname "$jar")/native/$(uname -m)"/*.so
+    # Only "mvn -Pdist" collects the licenses.
+    [ ! -d "$(dirname "$jar")/licenses" ] || cp -r --no-preserve=mode "$(dirname "$jar")/licenses" "$1"
 }
 
 # Installs a Java runtime into the directory $1.

@@ -33,7 +33,7 @@ public final class DebianPackage {
         return directory.resolve("usr/lib/quorate");
     }
 
-    private static synchronized Path file() throws IOException {
+    public static synchronized Path file() throws IOException {
         if (built == null) {
             var directory = Files.createTempDirectory("quorate-deb");
             directory.toFile().deleteOnExit();

@@ -40,6 +40,11 @@ public final class Workstation {
                         "HELM_DATA_HOME", directory.resolve("helm").toString()));
     }
 
+    /// Returns a shell without Helm and kubectl.
+    public static Workstation withoutTools(Path directory) {
+        return new Workstation(directory, Map.of());
+    }
+
     /// Returns a workstation that has further variables. A `PATH` is searched first.
     public Workstation with(Map<String, String> more) {
         var all = new HashMap<>(variables);

@@ -2,7 +2,9 @@ package dev.quorate.tests.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.manager.release.Machine;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.S3Server;
 import dev.quorate.tests.fixture.ServerCertificate;
@@ -33,11 +35,15 @@ class PackageIT {
 
     @TempDir private Path directory;
 
-    private static void uploadEtcd(TestHost host) {
+    static void uploadEtcd(TestHost host) {
+        uploadEtcd(host, VERSION, "/opt/etcd");
+    }
+
+    static void uploadEtcd(TestHost host, String version, String target) {
         for (var program : List.of("etcd", "etcdctl", "etcdutl")) {
             host.upload(
-                    EtcdTestBinaries.of(VERSION).directory().resolve(program),
-                    "/opt/etcd/" + program);
+                    EtcdTestBinaries.of(version).directory().resolve(program),
+                    target + "/" + program);
         }
     }
 
@@ -219,11 +225,17 @@ class PackageIT {
             DebianPackage.build(directory, "");
             try (var files =
                     Files.newDirectoryStream(directory, "quorate-0.0.0-test-linux-*.tar.gz")) {
-                host.upload(files.iterator().next(), "/root/quorate.tar.gz");
+                host.upload(files.iterator().next(), "/root/quorate-0.0.0-test-linux-amd64.tar.gz");
             }
-            host.succeed(
-                    "tar -C /opt -xf /root/quorate.tar.gz; ln -s"
-                            + " /opt/quorate-0.0.0-test/bin/quorate /usr/local/bin/");
+            var installed =
+                    Guide.type(
+                            host,
+                            Guide.read("docs/guide/installation.md")
+                                    .with("VERSION", "0.0.0-test")
+                                    .script("Other distributions"));
+            // The last command warns that etcd is not installed yet.
+            assertThat(installed.exitCode()).as(installed.out()).isIn(0, 3);
+            host.succeed("rm /opt/quorate-0.0.0-test/lib/*.aot");
 
             host.succeed("test -s /opt/quorate-0.0.0-test/monitoring/quorate.rules.yml");
             host.upload(directory.resolve("quorate-0.0.0-test-chart.tgz"), "/root/chart.tgz");
@@ -244,6 +256,39 @@ class PackageIT {
                     "QUORATE_HOME='/srv/100% a $b' quorate daemon install --log-format json --yes");
             assertThat(host.succeed("cat '/srv/100% a $b/daemon.yaml'"))
                     .isEqualTo("listen: \"off\"\nlogFormat: json");
+        }
+    }
+
+    /// Debian's rpm does not know the installed libraries, so it cannot resolve the dependencies.
+    @Test
+    void rpmInstallsUpgradesAndErases() throws Exception {
+        assumeTrue(Machine.current().program("rpmbuild").isPresent(), "rpmbuild is missing");
+        try (var hosts = TestHosts.start(1)) {
+            var host = hosts.host(1);
+            host.installPackages("rpm", "man-db");
+            uploadEtcd(host);
+            DebianPackage.build(directory, "");
+            try (var files = Files.newDirectoryStream(directory, "*.rpm")) {
+                host.upload(files.iterator().next(), "/root/quorate.rpm");
+            }
+
+            host.succeed("rpm --install --nodeps /root/quorate.rpm");
+            assertThat(host.succeed("man quorate"))
+                    .containsPattern("restore +Restore a backup")
+                    .containsPattern("13 +Verification");
+            host.succeed(
+                    ETCD + "quorate cluster create dev --local 1 && quorate backup now -c dev");
+            host.succeed(ETCD + "quorate daemon install --yes");
+            var daemon = host.succeed(DAEMON_PID);
+
+            host.succeed("rpm --reinstall --nodeps /root/quorate.rpm");
+            assertThat(host.succeed(DAEMON_PID)).isNotIn(daemon, "0");
+            host.succeed("systemctl is-enabled quorate");
+
+            host.succeed("rpm --erase quorate");
+            assertThat(host.succeed(DAEMON_PID)).isEqualTo("0");
+            host.succeed(
+                    "test ! -e /usr/lib/quorate -a -e /var/lib/quorate/store/dev && " + MEMBER_PID);
         }
     }
 }

@@ -12,6 +12,7 @@ import dev.quorate.tests.hosts.EtcdStatefulSet.Option;
 import dev.quorate.tests.hosts.HelmRelease;
 import dev.quorate.tests.hosts.PodCluster;
 import dev.quorate.tests.hosts.Workstation;
+import dev.quorate.tests.installation.Guide;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -86,6 +87,38 @@ class HelmInstallIT {
                 .isEqualTo(keys(etcd.etcdctl(getAll(0))));
         runPrinted(notes, "(umask");
         assertThat(directory.resolve("key.pem")).content().contains("PRIVATE KEY");
+    }
+
+    @Test
+    void runsTheCommandsOfTheGuideAndTheReadme() throws Exception {
+        var namespace = kubernetes.etcd("guide", Option.PASSWORD).namespace();
+        var shell = kubernetes.workstation();
+        var chart =
+                "\"$CHART\" --set image.tag=%s,cluster.spec.backup.s3.endpoint=%s"
+                        .formatted(kubernetes.image().split(":")[1], kubernetes.minio().endpoint());
+        var guide =
+                Guide.read("docs/guide/helm.md")
+                        .with("milvus", namespace)
+                        .with("./quorate-0.1.0-SNAPSHOT-chart.tgz", chart);
+        Files.writeString(directory.resolve("values.yaml"), guide.yaml());
+        var check = guide.section("Check that backups work").scripts().getFirst();
+
+        shell.succeed(guide.script("Install"));
+        assertThat(shell.succeed(check)).contains("verified against the cluster", "3/3 healthy");
+
+        shell.succeed("helm uninstall prod -n " + namespace);
+        var readme =
+                Guide.read("README.md")
+                        .with("milvus", namespace)
+                        .with(
+                                "./quorate-VERSION-chart.tgz",
+                                chart + ",etcd.passwordSecret=etcd-root --wait");
+        shell.succeed(
+                readme.scripts().stream()
+                        .filter(script -> script.startsWith("helm"))
+                        .findFirst()
+                        .orElseThrow());
+        assertThat(shell.succeed(check)).contains("verified against the cluster");
     }
 
     @Test

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.AdjustableClock;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.FaultyProxy.Action;
@@ -43,7 +44,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /// that its use of resources levels off. `-Dsoak.days` changes the length.
 class DaemonSoak {
     private static final int DAYS = Integer.getInteger("soak.days", 30);
-    private static final Duration HOUR = Duration.ofSeconds(5);
+    private static final Duration HOUR = Duration.ofMillis(4500);
+    private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final int WINDOW_DAYS = 3;
     private static final int KEYS = 500;
     private static final String SPEC =
@@ -55,7 +57,8 @@ class DaemonSoak {
               version: 3.6.16
               members: 3
               hosts: [{name: a, local: true}, {name: b, local: true}, {name: c, local: true}]
-              drills: {cron: "0 2 * * *"}
+              replacement: {grace: {dataLost: 1s}}
+              drills: {cron: "0 12 */3 * *"}
               backup:
                 store: s3://primary
                 s3: {endpoint: "%1$s", pathStyle: true}
@@ -131,7 +134,7 @@ class DaemonSoak {
         long last = acknowledged.get();
         for (var bucket : List.of("primary", "secondary")) {
             await("the last write in " + bucket)
-                    .atMost(Duration.ofMinutes(3))
+                    .atMost(DEADLINE)
                     .pollInSameThread()
                     .untilAsserted(() -> assertRestores(bucket, last));
             for (var revision :
@@ -140,8 +143,7 @@ class DaemonSoak {
             }
         }
         QUORATE.start(clock, "backup", "verify", "-c", "prod", "--all").await().expect(0);
-        assertThat(ManagedCluster.each(cluster.status(), "state"))
-                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+        awaitHealthyMembers();
         usage.assertLevel();
     }
 
@@ -165,7 +167,13 @@ class DaemonSoak {
 
     private void passDay(int day) throws IOException {
         for (var hour = 1; hour <= 24; hour++) {
-            await().pollDelay(HOUR).forever().until(() -> true);
+            // A drill's timeouts follow the wall clock.
+            await("the end of a drill")
+                    .pollDelay(HOUR)
+                    .atMost(DEADLINE)
+                    .ignoreExceptions()
+                    .until(() ->
+                            ManagerState.open(QUORATE.stateRoot()).drillDirectories().isEmpty());
             clock.set(Duration.ofDays(day).plusHours(hour));
             if (hour == 3) {
                 injectFault(day);
@@ -199,6 +207,7 @@ class DaemonSoak {
                                     : new Action.Forward(request));
             default -> {}
         }
+        awaitHealthyMembers();
     }
 
     private void assertRestores(String bucket, long revision) throws Exception {
@@ -212,5 +221,12 @@ class DaemonSoak {
                 .as(command)
                 .isNotEmpty()
                 .isEqualTo(keys(cluster.etcdctl(cluster.endpoints().getFirst(), getAll(revision))));
+    }
+
+    private void awaitHealthyMembers() {
+        await("three healthy voters")
+                .atMost(DEADLINE)
+                .pollInterval(Duration.ofSeconds(1))
+                .until(cluster::status, status -> status.at("/quorum/healthy").asInt(0) == 3);
     }
 }

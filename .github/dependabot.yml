@@ -1,0 +1,14 @@
+version: 2
+updates:
+  - package-ecosystem: maven
+    directory: /
+    schedule: {interval: weekly}
+    groups:
+      # These libraries must agree on the versions of Netty and protobuf.
+      grpc:
+        patterns: ["io.grpc:*", "io.netty:*", "io.etcd:*", "com.google.protobuf:*"]
+      others:
+        update-types: [minor, patch]
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: {interval: weekly}

@@ -1,0 +1,41 @@
+# docs/RELEASING.md lists the variables and the secret.
+name: Release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+    with: {tier: ci}
+  draft:
+    needs: test
+    runs-on: ubuntu-24.04
+    environment: release
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25", check-latest: true}
+      - run: sudo apt-get update && sudo apt-get install -y rpm libc6 openssh-client ca-certificates
+      - name: Build
+        env:
+          MAINTAINER: ${{ vars.RELEASE_MAINTAINER }}
+          IMAGE: ${{ vars.IMAGE_REPOSITORY || 'localhost/quorate' }}
+        run: cli/src/dist/release "-Drelease.maintainer=$MAINTAINER" "-Drelease.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "-Dimage.repository=$IMAGE"
+      - name: Check that the tag matches the version
+        run: ls "target/release/quorate-${GITHUB_REF_NAME#v}-chart.tgz"
+      # The key is imported after the build, so that no build plugin can read it.
+      - name: Sign
+        env:
+          KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
+        run: |
+          gpg --batch --import <<<"$KEY"
+          gpg --batch --armor --detach-sign target/release/SHA256SUMS
+      - name: Create a draft
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes target/release/*

@@ -1,0 +1,41 @@
+name: Test
+on:
+  pull_request:
+  push:
+    branches: [main]
+  workflow_call:
+    inputs:
+      tier: {type: string, required: true}
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    # Test hosts need Debian, namespaces, loop devices, and a /var/lib that is not on overlayfs.
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init --volume /var/lib --volume /dev:/dev
+    timeout-minutes: ${{ inputs.tier == 'full' && 360 || 90 }}
+    env:
+      TIER: ${{ inputs.tier || 'ci' }}
+      QUORATE_COVERAGE: "true"
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25"}
+      - uses: actions/setup-go@v6
+        with: {go-version: stable, cache: false}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
+      - run: git config --global --add safe.directory "$PWD"
+      - run: src/test/run "$TIER"
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: reports-${{ env.TIER }}
+          path: |
+            **/target/*-reports
+            src/test/target/coverage
+            src/test/target/soak.md
+            docs/reports/${{ env.TIER }}.md

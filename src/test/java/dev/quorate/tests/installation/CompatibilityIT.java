@@ -1,0 +1,130 @@
+package dev.quorate.tests.installation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.certs.SigningKey;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.hosts.Workstation;
+
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+
+/// Reads the state directory and the repository of each release, which
+/// `src/test/compatibility/write` has written.
+class CompatibilityIT {
+    private static final String WRITTEN_IN = "/tmp/quorate-fixture";
+
+    @TempDir private Path directory;
+
+    static List<Path> releases() throws IOException {
+        try (var files = Files.list(Guide.ROOT.resolve("src/test/compatibility"))) {
+            return files.filter(file -> file.toString().endsWith(".tar.gz")).sorted().toList();
+        }
+    }
+
+    private String shell(String script) {
+        return Workstation.withoutTools(directory).succeed(script);
+    }
+
+    private void unpack(Path release) {
+        shell(
+                "tar -xpf '%s'; sed -i \"s|%s|$PWD|g\" state/clusters/*/cluster.yaml expected/*"
+                        .formatted(release, WRITTEN_IN));
+    }
+
+    /// Runs a command shortly after the fixture was written, when its certificates were valid.
+    private CommandRun run(String state, String command) {
+        var clock =
+                InstantSource.offset(
+                        InstantSource.system(),
+                        Duration.between(
+                                Instant.now(), Instant.parse(shell("cat time")).plusSeconds(60)));
+        return new InProcessCli(
+                        directory.resolve(state),
+                        clock,
+                        Map.of("QUORATE_IDENTITY", directory + "/identity"))
+                .run(command.split(" "));
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void reportsWhatTheReleaseReported(Path release) throws IOException {
+        unpack(release);
+
+        var commands = Files.readAllLines(directory.resolve("commands"));
+        assertThat(commands).isNotEmpty();
+        for (var i = 0; i < commands.size(); i++) {
+            assertContains(
+                    commands.get(i) + ": ",
+                    run("state", commands.get(i) + " -o json").expect(0).json(),
+                    JsonMapper.shared().readTree(directory.resolve("expected/" + i + ".json")));
+        }
+        run("state", "backup verify -c prod --all").expect(0);
+        run("state", "certs issue app -c prod --out " + directory.resolve("app")).expect(0);
+        var trusted =
+                SigningKey.load(directory.resolve("state/clusters/prod/pki/signer/key.pem"))
+                        .verifyingKey()
+                        .fingerprint();
+        assertThat(
+                        run(
+                                        "new",
+                                        "dr recover-manager -c prod --dry-run --store file://%s/store --trust %s"
+                                                .formatted(directory, trusted))
+                                .toString())
+                .contains("Would recover");
+    }
+
+    /// Allows added fields.
+    private static void assertContains(String path, JsonNode actual, JsonNode expected) {
+        if (expected.isObject()) {
+            expected.forEachEntry(
+                    (name, value) -> assertContains(path + "/" + name, actual.path(name), value));
+        } else if (expected.isArray()) {
+            assertThat(actual).as(path).hasSameSizeAs(expected);
+            for (var i = 0; i < expected.size(); i++) {
+                assertContains(path + "/" + i, actual.path(i), expected.path(i));
+            }
+        } else {
+            assertThat(actual.toString()).as(path).isEqualTo(expected.toString());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cluster status prod",
+                "cluster apply -c prod --yes",
+                "cluster pause prod --reason test --yes",
+                "cluster forget adopted --yes",
+                "cluster create new --local 1",
+                "backup prune -c prod --yes",
+                "certs renew -c prod --yes",
+                "restore run -c prod --latest --in-place --confirm prod",
+                "ui --token"
+            })
+    void refusesNewerStateAndChangesNoFile(String command) throws IOException {
+        unpack(releases().getLast());
+        shell("sed -i -E 's/(\"format\" *: *)[0-9]+/\\1999/' state/instance.json");
+        var digests = "find . -type f -exec sha256sum {} + | sort";
+        var before = shell(digests);
+
+        run("state", command).expectRefusal(6, "newer Quorate version (format 999");
+
+        assertThat(shell(digests)).isEqualTo(before);
+    }
+}

@@ -1,0 +1,128 @@
+package dev.quorate.tests.installation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.tests.fixture.CondaProgram;
+import dev.quorate.tests.hosts.Workstation;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/// Tests the release command and the workflows of hosted CI.
+class ReleaseIT {
+    @TempDir private Path directory;
+
+    @Test
+    void workflowsPassActionlint() throws Exception {
+        var actionlint = CondaProgram.install("actionlint", "actionlint", "1.7.12");
+
+        Workstation.withoutTools(Guide.ROOT)
+                .succeed(ShellText.quoted(actionlint) + " .github/workflows/*.yml");
+    }
+
+    @Test
+    void refusesAReleaseWithoutAMaintainer() {
+        Workstation.withoutTools(Guide.ROOT)
+                .run("cli/src/dist/release -Drelease.maintainer= -Drelease.url=https://example.com")
+                .expectRefusal(2, "-Drelease.maintainer is missing");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"25, true", "25.0.2, true", "$java_minimum, false", "25.0.100, false"})
+    void warnsOfAJdkBelowTheMinimum(String version, boolean warns) {
+        var output =
+                Workstation.withoutTools(Guide.ROOT)
+                        .succeed(
+                                "root=$PWD; . cli/src/dist/program.sh; java_version=%s; warn_of_old_java 2>&1"
+                                        .formatted(version));
+
+        assertThat(output.contains("is older than")).as(output).isEqualTo(warns);
+    }
+
+    @Test
+    @Tag("full")
+    void buildsASignedReleaseWithAReproducibleJar() throws IOException {
+        for (var tool : List.of("rpmbuild", "gpg")) {
+            assumeTrue(Machine.current().program(tool).isPresent(), tool + " is missing");
+        }
+        var variables =
+                Map.of(
+                        "GNUPGHOME",
+                        directory + "/gpg",
+                        "JAVA_HOME",
+                        System.getProperty("java.home"),
+                        "SOURCES",
+                        Guide.ROOT.toString());
+        var shell = Workstation.withoutTools(directory).with(variables);
+        var files =
+                Workstation.withoutTools(directory.resolve("first/target/release")).with(variables);
+        var guide = Guide.read("docs/RELEASING.md");
+        try {
+            shell.succeed(
+                    """
+                    mkdir -m 700 gpg first
+                    gpg --batch --passphrase '' --quick-generate-key jane@example.com ed25519
+                    tar -C "$SOURCES" -c --exclude=.git --exclude=target . | tar -C first -xo
+                    cd first; git init -q; git add -A; git -c user.name=test -c user.email=test commit -qm sources
+                    """
+                            + guide.script("Build a release"));
+            assertThat(files.succeed(guide.script("Verify a release")).lines()).hasSize(7);
+        } finally {
+            shell.run("gpgconf --kill all");
+        }
+
+        for (var query :
+                List.of("dpkg-deb --field *.deb", "rpm --dbpath \"$PWD/../db\" -qip *.rpm")) {
+            assertThat(files.succeed(query))
+                    .contains("Jane Doe <jane@example.com>", "https://example.com/quorate");
+        }
+        for (var query :
+                List.of(
+                        "tar -xOf *-chart.tgz quorate/values.yaml",
+                        "tar -xOf *-image.tar index.json")) {
+            assertThat(files.succeed(query)).contains("example.com/etcd/quorate");
+        }
+        assertThat(files.succeed("jq -r .components[].name *.cdx.json").lines())
+                .contains("jetcd-core", "picocli", "netty-handler", "openjdk")
+                .doesNotContain("assertj-core");
+        files.succeed("tar -xf *-linux-*.tar.gz --strip-components=1");
+        assertLicenseTexts(files);
+
+        shell.succeed(
+                """
+                umask 077; git clone -q first second; cd second
+                TZ=Asia/Tokyo mvn -B -q -Dquick -Dmaven.test.skip=true -pl cli -am package
+                cmp cli/target/lib/quorate.jar ../first/target/release/lib/quorate.jar
+                """);
+    }
+
+    /// One text covers the Apache license, and MIT-0 needs none.
+    private static void assertLicenseTexts(Workstation files) {
+        var texts =
+                files.succeed("ls licenses")
+                        .lines()
+                        .map(name -> name.replaceFirst("\\.txt$|-\\d.*-jar$", ""))
+                        .toList();
+        assertThat(
+                        files.succeed(
+                                        "grep -vE '^ *\\([^)]*(Apache|MIT-0)'"
+                                                + " licenses/THIRD-PARTY.txt | grep -oP"
+                                                + " '\\([\\w.-]+:\\K[\\w.-]+'")
+                                .lines())
+                .contains("zstd-jni")
+                .as("libraries that need a text in cli/src/dist/licenses")
+                .filteredOn(library -> texts.stream().noneMatch(library::startsWith))
+                .isEmpty();
+    }
+}
