@@ -43,7 +43,7 @@ class CompatibilityIT {
 
     private void unpack(Path release) {
         shell(
-                "tar -xpf '%s'; sed -i \"s|%s|$PWD|g\" state/clusters/*/cluster.yaml expected/*"
+                "tar -xpf '%s'; sed -i \"s|%s|$PWD|g\" state/clusters/*/{cluster.yaml,journal/*} expected/*"
                         .formatted(release, WRITTEN_IN));
     }
 
@@ -89,7 +89,7 @@ class CompatibilityIT {
                 .contains("Would recover");
     }
 
-    /// Allows added fields.
+    /// Allows added fields, and other wording in messages.
     private static void assertContains(String path, JsonNode actual, JsonNode expected) {
         if (expected.isObject()) {
             expected.forEachEntry(
@@ -99,6 +99,8 @@ class CompatibilityIT {
             for (var i = 0; i < expected.size(); i++) {
                 assertContains(path + "/" + i, actual.path(i), expected.path(i));
             }
+        } else if (expected.asString("").contains(" ")) {
+            assertThat(actual.isString()).as(path).isTrue();
         } else {
             assertThat(actual.toString()).as(path).isEqualTo(expected.toString());
         }

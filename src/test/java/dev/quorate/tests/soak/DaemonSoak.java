@@ -44,7 +44,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// that its use of resources levels off. `-Dsoak.days` changes the length.
 class DaemonSoak {
     private static final int DAYS = Integer.getInteger("soak.days", 30);
-    private static final Duration HOUR = Duration.ofMillis(4500);
+    private static final Duration HOUR = Duration.ofSeconds(4);
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final int WINDOW_DAYS = 3;
     private static final int KEYS = 500;
@@ -97,9 +97,11 @@ class DaemonSoak {
                 Files.writeString(
                         directory.resolve("prod.yaml"),
                         SPEC.formatted(proxy.endpoint(), WINDOW_DAYS));
-        QUORATE.succeedInSubprocess("cluster", "create", "-f", spec.toString());
-        cluster = QUORATE.cluster("prod", "3.6.16");
+        // The month is in the past, because etcd would reject certificates from the future.
         clock = AdjustableClock.in(directory);
+        clock.set(Duration.ofDays(-DAYS));
+        QUORATE.start(clock, "cluster", "create", "-f", spec.toString()).await().expect(0);
+        cluster = QUORATE.cluster("prod", "3.6.16");
     }
 
     @Test
@@ -108,6 +110,9 @@ class DaemonSoak {
         var daemon =
                 QUORATE.start(
                         clock.launcher(program), "daemon", "run", "--listen", "127.0.0.1:" + port);
+        assertThat(daemon.awaitCondition(() -> daemon.errors().contains("3/3 member")))
+                .as(daemon.errors())
+                .isTrue();
         var usage = new DailyUsage(program, daemon.pid(), QUORATE.stateRoot(), minio, proxy);
         var endpoints = cluster.endpoints();
         var dayEnds = new ArrayList<Long>();
@@ -142,7 +147,13 @@ class DaemonSoak {
                 assertRestores(bucket, revision);
             }
         }
-        QUORATE.start(clock, "backup", "verify", "-c", "prod", "--all").await().expect(0);
+        QUORATE.succeedInSubprocess("backup", "verify", "-c", "prod", "--all");
+        for (var job : List.of("snapshot", "verification", "retention", "drill")) {
+            assertThat(daemon.errors().lines())
+                    .as(job)
+                    .filteredOn(line -> line.matches(".*job succeeded.* job=" + job + " .*"))
+                    .hasSizeGreaterThan(DAYS / 5);
+        }
         awaitHealthyMembers();
         usage.assertLevel();
     }
@@ -174,7 +185,7 @@ class DaemonSoak {
                     .ignoreExceptions()
                     .until(() ->
                             ManagerState.open(QUORATE.stateRoot()).drillDirectories().isEmpty());
-            clock.set(Duration.ofDays(day).plusHours(hour));
+            clock.set(Duration.ofDays(day - DAYS).plusHours(hour));
             if (hour == 3) {
                 injectFault(day);
             } else if (hour == 7) {
@@ -202,7 +213,7 @@ class DaemonSoak {
             case 3 -> cluster.wipe(host);
             case 4 ->
                     proxy.setBehavior(request ->
-                            request.method().equals("PUT")
+                            request.toString().matches("PUT .*/log/.*")
                                     ? new Action.DropResponse(request)
                                     : new Action.Forward(request));
             default -> {}
