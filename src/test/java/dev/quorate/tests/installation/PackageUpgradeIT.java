@@ -110,20 +110,18 @@ class PackageUpgradeIT {
         manager.succeed(REPACK);
         var pid = "systemctl show quorate --property=MainPID --value";
         var daemon = manager.succeed(pid);
-        var output =
-                manager.succeed(
-                        ETCD
-                                + """
-                                set -e; cd; : >log; trap 'cat log' EXIT
-                                quorate %1$s >>log 2>&1 &
-                                until grep -q '✔ Stopped' log; do kill -0 $!; sleep 0.05; done
-                                kill -STOP $!
-                                apt-get install -y ./newer.deb
-                                kill -CONT $!
-                                wait $! || quorate %1$s --wait >>log 2>&1
-                                """
-                                        .formatted(command));
-        System.out.println(output);
+        manager.succeed(
+                ETCD
+                        + """
+                        set -e; cd; : >log; trap 'cat log' EXIT
+                        quorate %1$s >>log 2>&1 &
+                        until grep -q '✔ Stopped' log; do kill -0 $!; sleep 0.05; done
+                        kill -STOP $!
+                        apt-get install -y ./newer.deb
+                        kill -CONT $!
+                        wait $! || quorate %1$s --wait >>log 2>&1
+                        """
+                                .formatted(command));
         assertThat(manager.succeed(pid)).isNotIn(daemon, "0");
     }
 }

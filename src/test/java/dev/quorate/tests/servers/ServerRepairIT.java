@@ -225,7 +225,7 @@ class ServerRepairIT {
                         3,
                         5,
                         "replacement: {grace: {dataLost: 1s, hostLost: 3s}}");
-        quorate.succeed("leader", "move", "prod-1", "-c", "prod", "--yes");
+        quorate.succeed("cluster", "leader", "move", "prod-1", "-c", "prod", "--yes");
         quorate.start("daemon", "run", "--listen", "127.0.0.1:" + port);
         awaitStatus("any point from");
         var ids = ManagedCluster.each(cluster.status(), "id");

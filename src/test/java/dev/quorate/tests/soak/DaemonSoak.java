@@ -57,7 +57,7 @@ class DaemonSoak {
               version: 3.6.16
               members: 3
               hosts: [{name: a, local: true}, {name: b, local: true}, {name: c, local: true}]
-              replacement: {grace: {dataLost: 1s}}
+              replacement: {grace: {dataLost: 1s}, maxPerDay: 10}
               drills: {cron: "0 12 */3 * *"}
               backup:
                 store: s3://primary

@@ -2,8 +2,10 @@ package dev.quorate.backup.retention;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The retention decision for each backup, oldest first.
 public record RetentionPlan(List<Verdict> verdicts) {
@@ -43,11 +45,22 @@ public record RetentionPlan(List<Verdict> verdicts) {
         if (!removesMoreThanHalf()) {
             return Optional.empty();
         }
-        var times = removed().stream().map(verdict -> verdict.backup().id().takenAt()).toList();
-        var atOnce = times.getFirst().plus(AT_ONCE);
+        // Each day, one old backup expires. It must not use up the limit of the much newer thinned
+        // snapshots, or their backlog would never clear.
+        return Stream.of(false, true)
+                .flatMap(thinned -> limit(thinned).stream())
+                .min(Comparator.naturalOrder());
+    }
+
+    private Optional<Instant> limit(boolean thinned) {
+        var times =
+                removed().stream()
+                        .filter(verdict -> verdict.reason().equals(Thinning.REDUNDANT) == thinned)
+                        .map(verdict -> verdict.backup().id().takenAt())
+                        .toList();
         return times.stream()
                 .skip(verdicts.size() * AT_ONCE_PERCENT / 100)
-                .filter(takenAt -> takenAt.isAfter(atOnce))
+                .filter(takenAt -> takenAt.isAfter(times.getFirst().plus(AT_ONCE)))
                 .findFirst();
     }
 

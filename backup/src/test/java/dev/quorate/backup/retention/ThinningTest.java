@@ -210,4 +210,17 @@ class ThinningTest {
         }
         assertThat(shorter.plan().nothingToDo()).isTrue();
     }
+
+    @Test
+    void thinsADayOfSnapshotsAlthoughAnOlderBackupExpires() throws Exception {
+        var policy = new RetentionPolicy(1, Duration.ofDays(3), 2, 5, 0);
+        history.pass(6 * 24);
+        var _ = pruner(policy).execute(pruner(policy).plan(), () -> {});
+        history.pass(24);
+
+        var done = pruner(policy).run(() -> {});
+
+        assertThat(done.backups()).hasSize(24);
+        assertThat(done.postponed()).isZero();
+    }
 }

@@ -34,6 +34,7 @@ final class JobDispatcher implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     private final AutomationService automation;
+    private final Duration retryDelay;
     private final InstantSource clock;
     private final JobScheduler scheduler;
     private final Map<String, List<StateStamp>> stamps = new ConcurrentHashMap<>();
@@ -54,6 +55,11 @@ final class JobDispatcher implements AutoCloseable {
     private Instant polledAt;
 
     JobDispatcher(AutomationService automation) {
+        this(automation, RETRY_DELAY);
+    }
+
+    JobDispatcher(AutomationService automation, Duration retryDelay) {
+        this.retryDelay = retryDelay;
         this.automation = automation;
         this.clock = automation.clock();
         this.polledAt = clock.instant();
@@ -160,7 +166,7 @@ final class JobDispatcher implements AutoCloseable {
                     .addKeyValue("job", kind.text())
                     .setCause(problem)
                     .log("job failed: {}", problem.getMessage());
-            scheduler.set(name, kind, RETRY_DELAY);
+            scheduler.set(name, kind, retryDelay);
         } finally {
             if (kind != JobType.SNAPSHOT) {
                 backgroundJobs.release();

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,7 +61,8 @@ class JobDispatcherTest {
         var jobs = new Jobs(stateRoot, clock, Map.of(JobType.SNAPSHOT, snapshot));
         return new JobDispatcher(
                 new AutomationService(
-                        stateRoot, _ -> new LostClusterTest.ActiveDaemon(), jobs, clock));
+                        stateRoot, _ -> new LostClusterTest.ActiveDaemon(), jobs, clock),
+                Duration.ZERO);
     }
 
     /// No schedule file changes, so only a retry can pick up the schedule.
@@ -86,20 +89,21 @@ class JobDispatcherTest {
     }
 
     /// No schedule file changes, so only the clock change can reset the timer.
-    @Test
-    void resetsTimersWhenTheClockMovesBack() throws Exception {
+    @ParameterizedTest
+    @ValueSource(ints = {-35, 35})
+    void resetsTimersWhenTheClockIsSet(int days) throws Exception {
         var taken = new CountDownLatch(1);
         Job snapshot =
                 _ -> {
                     taken.countDown();
                     return Outcome.succeeded("stored");
                 };
-        var daysAhead = new AtomicLong(35);
+        var daysAhead = new AtomicLong(-1);
 
         try (var dispatcher =
                 dispatcher(snapshot, () -> Instant.now().plus(Duration.ofDays(daysAhead.get())))) {
             dispatcher.add(cluster);
-            daysAhead.set(0);
+            daysAhead.set(days);
 
             DaemonTest.await(() -> {
                 dispatcher.update();
@@ -108,8 +112,7 @@ class JobDispatcherTest {
         }
     }
 
-    /// The clock is behind, so timers are due immediately. It gains a minute whenever it is read,
-    /// which ends the backoff.
+    /// The clock gains a minute whenever it is read, which ends the backoff.
     @Test
     void runsAJobAgainAfterAnError() throws Exception {
         var attempts = new CountDownLatch(2);
