@@ -57,7 +57,7 @@ class InvalidCertificatesIT {
         issueMembers(past);
         issueOwn(past);
 
-        var start = quorate.succeed("member", "start", "-c", "dev", "--dry-run");
+        var start = quorate.run("member", "start", "-c", "dev", "--dry-run").expect(6);
         assertThat(text(start)).contains("Start dev-1", expired);
         runRemedy(expectReported("the peer certificate of dev-1 " + expired)).expect(3);
 

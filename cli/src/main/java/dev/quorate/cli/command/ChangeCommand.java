@@ -60,6 +60,7 @@ public abstract class ChangeCommand extends BaseCommand {
         check.requireLogins(plan.current(), terminal);
         if (change.dryRun) {
             plan.requireAllowed();
+            plan.requireUnblocked();
             PlanView.printDryRun(terminal, plan, output.format);
             requireComplete(plan.preview());
             return ExitCode.DONE;

@@ -55,6 +55,7 @@ public final class QuarantinePurgeCommand extends BaseCommand {
         try (var cluster = app().openManaged(option.required())) {
             var plan = service.planPurge(cluster, host, name);
             if (change.dryRun) {
+                service.requireExists(plan);
                 terminal.data("Would delete %s on %s. Nothing was changed.".formatted(name, host));
                 return ExitCode.DONE;
             }

@@ -35,7 +35,7 @@ class SpecFileTest {
                         + " age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj, false"
             })
     void warnsAboutUnencryptedUploadsToARemoteStore(
-            String endpoint, String recipient, boolean warns) throws IOException {
+            String endpoint, String recipient, boolean warns) throws Exception {
         var file = directory.resolve("dev.yaml");
         Files.writeString(
                 file,
@@ -57,14 +57,19 @@ class SpecFileTest {
                                 ? ""
                                 : "    encryption: {recipients: [%s]}%n".formatted(recipient)));
 
-        var read =
-                new Shell(directory.resolve("home"))
-                        .run("cluster", "create", "dev", "-f", file.toString(), "--dry-run");
+        var warnings = new StringBuilder();
+        // A command would also contact the store.
+        new SpecLoader(
+                        new Shell(directory.resolve("home")).environment().app(),
+                        new ProgressListener() {
+                            @Override
+                            public void warning(String text) {
+                                warnings.append(text);
+                            }
+                        })
+                .readAny(file);
 
-        assertThat(read.err())
-                .doesNotContain("error")
-                .satisfies(
-                        err -> assertThat(err.contains("unencrypted over HTTP")).isEqualTo(warns));
+        assertThat(warnings.toString().contains("unencrypted over HTTP")).isEqualTo(warns);
     }
 
     /// Commands store even member counts, draining hosts and generated ports, and a restore stores

@@ -506,6 +506,14 @@ class RemedyTest {
     }
 
     @Test
+    void dryRunOfAPurgeChecksTheName() {
+        var dryRun = shell.run("member quarantine purge local-1 typo -c dev --dry-run".split(" "));
+
+        assertThat(dryRun.exit()).isEqualTo(5);
+        assertThat(dryRun.err()).contains("no quarantined data");
+    }
+
+    @Test
     void lostQuorumReportsRestorableRevision() throws IOException {
         var unknown = shell.run("cluster", "plan", "dev");
         var records = shell.environment().app().managerState().cluster("dev").orElseThrow();

@@ -2,6 +2,7 @@ package dev.quorate.app.backup;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
@@ -17,6 +18,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 
 /// The open backup store of a cluster: the one in its spec, or the default store in the state
@@ -100,12 +102,14 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     /// Returns whether the folder of a new cluster has backups that its key did not sign. An
     /// unreachable store is only a warning.
     public static boolean belongsToAnother(
-            StoreAddress address, String cluster, SigningKey key, ProgressListener progress)
-            throws IOException {
-        try (var store = Stores.open(address)) {
+            StoreAddress address, String cluster, SigningKey key, ProgressListener progress) {
+        var settings =
+                StoreSettings.DEFAULT.withRetries(1, Duration.ofSeconds(10)).fromSpecOf(cluster);
+        try (var store = Stores.open(address, settings)) {
             BackupRepository.open(store, cluster).requireOwner("", key.verifyingKey());
             return false;
-        } catch (OperatorException failed) {
+        } catch (OperatorException | IOException e) {
+            var failed = Errors.toOperatorException(e);
             if (failed.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
                 return true;
             }

@@ -123,7 +123,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
                         : Optional.<SigningKey>empty();
         if (signer.isEmpty() && cluster.isPresent()) {
             progress.warning(
-                    "the results will not be saved: %s belongs to another user or a newer version of Quorate"
+                    "the results will not be saved: %s belongs to another user"
                             .formatted(scope.managerState().root()));
         }
         return new RepositoryCheck(

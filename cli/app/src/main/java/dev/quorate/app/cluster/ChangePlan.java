@@ -10,6 +10,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
@@ -39,6 +40,13 @@ public record ChangePlan(
     public void requireAllowed() {
         if (preview.steps().isEmpty() && preview.end() instanceof Refuse refuse) {
             throw refuse.error();
+        }
+    }
+
+    /// Refuses if an interrupted operation must finish first.
+    public void requireUnblocked() throws IOException {
+        if (!(intent instanceof Intent.Defragment)) {
+            cluster.context().requireNoBlockingOperation(intent);
         }
     }
 

@@ -83,6 +83,17 @@ public record QuarantineService(InstantSource clock) {
                 .anyMatch(data -> data.name().equals(plan.name()) && data.when().isAfter(cutoff));
     }
 
+    /// Checks the name for a dry run.
+    public void requireExists(PurgePlan plan) throws IOException {
+        if (plan.cluster().hosts().listQuarantined(plan.host()).stream()
+                .noneMatch(data -> data.name().equals(plan.name()))) {
+            throw ErrorCode.NOT_FOUND.error(
+                    "host %s has no quarantined data \"%s\""
+                            .formatted(plan.host().name(), plan.name()),
+                    "quorate member quarantine list -c " + plan.cluster().name());
+        }
+    }
+
     /// Deletes the data permanently.
     public void apply(PurgePlan plan, Duration lockTimeout, Caller caller) throws IOException {
         try (var lock = lock(plan, lockTimeout, caller)) {

@@ -265,7 +265,13 @@ public final class ClusterCollector implements ReconcileListener {
             monitoredAt = clock.instant();
             // A creation or destruction is a problem only if its command has exited.
             if (lifecycle != State.RESTORING
-                    && read(() -> state.locks().holder(Role.OPERATION).isPresent(), false)) {
+                    && read(
+                            () ->
+                                    state.locks()
+                                            .holder(Role.OPERATION)
+                                            .filter(held -> !held.yields())
+                                            .isPresent(),
+                            false)) {
                 return Optional.of(List.of());
             }
             var kept = lifecycle == State.RESTORING ? active : List.<Condition>of();
