@@ -497,7 +497,7 @@ class RemedyTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"cluster upgrade 3.7.3", "cluster scale 3", "cluster apply"})
+    @ValueSource(strings = {"cluster upgrade 3.4.23", "cluster scale 3", "cluster apply"})
     void refusedDryRunExitsLikeTheCommand(String command) {
         var dryRun = shell.run((command + " -c dev --dry-run").split(" "));
 
