@@ -396,7 +396,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     private synchronized Optional<StoreProbeResult> store() {
         return clock.instant().isAfter(storeProbedAt.plus(STORE_PROBE_MAX_AGE))
-                ? Optional.of(StoreProbeResult.unreachable("the store does not respond"))
+                ? Optional.of(StoreProbeResult.unreachable("the probe timed out"))
                 : store;
     }
 

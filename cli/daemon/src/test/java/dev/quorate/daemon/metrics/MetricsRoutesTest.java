@@ -69,6 +69,10 @@ class MetricsRoutesTest {
 
         collector.storeProbed(new StoreProbeResult(Optional.empty(), Optional.empty()));
         assertThat(metrics.serviceStatus().isOk()).isTrue();
+
+        now = now.plus(Duration.ofMinutes(1));
+        assertThat(metrics.serviceStatus().isConfirmedAfter(Duration.ofSeconds(15))).isFalse();
+        assertThat(metrics.serviceStatus().isConfirmedAfter(Duration.ofSeconds(90))).isTrue();
     }
 
     @Test
