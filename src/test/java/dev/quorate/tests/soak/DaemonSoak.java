@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -48,6 +49,7 @@ class DaemonSoak {
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final int WINDOW_DAYS = 3;
     private static final int KEYS = 500;
+    private static final int WRITES_PER_HOUR = 25;
     private static final String SPEC =
             """
             apiVersion: quorate.dev/v1
@@ -86,6 +88,10 @@ class DaemonSoak {
     private final int port = TestPorts.free();
     private final AtomicLong acknowledged = new AtomicLong();
 
+    /// Every hour has the same number of writes, so the amount of data does not depend on the
+    /// machine's speed.
+    private final Semaphore writesDue = new Semaphore(0);
+
     @BeforeEach
     void createCluster() throws Exception {
         minio = new MinioServer(directory.resolve("minio"));
@@ -118,7 +124,9 @@ class DaemonSoak {
         var dayEnds = new ArrayList<Long>();
         try (var client = KeyValueClient.of(endpoints, cluster.tls(), Duration.ofSeconds(5));
                 var writer = Executors.newSingleThreadScheduledExecutor()) {
-            var _ = writer.scheduleAtFixedRate(() -> write(client), 0, 100, TimeUnit.MILLISECONDS);
+            var _ =
+                    writer.scheduleWithFixedDelay(
+                            () -> write(client), 0, 100, TimeUnit.MILLISECONDS);
             for (var day = 0; day < DAYS; day++) {
                 passDay(day);
                 assertThat(daemon.isRunning()).as(daemon.errors()).isTrue();
@@ -159,6 +167,9 @@ class DaemonSoak {
     }
 
     private void write(KeyValueClient client) {
+        if (!writesDue.tryAcquire()) {
+            return;
+        }
         var random = ThreadLocalRandom.current();
         var key = "/app/%d/value".formatted(random.nextInt(KEYS));
         var value = new byte[200];
@@ -178,13 +189,17 @@ class DaemonSoak {
 
     private void passDay(int day) throws IOException {
         for (var hour = 1; hour <= 24; hour++) {
+            writesDue.release(WRITES_PER_HOUR);
             // A drill's timeouts follow the wall clock.
-            await("the end of a drill")
+            await("the hour's writes and the end of a drill")
                     .pollDelay(HOUR)
                     .atMost(DEADLINE)
                     .ignoreExceptions()
                     .until(() ->
-                            ManagerState.open(QUORATE.stateRoot()).drillDirectories().isEmpty());
+                            writesDue.availablePermits() == 0
+                                    && ManagerState.open(QUORATE.stateRoot())
+                                            .drillDirectories()
+                                            .isEmpty());
             clock.set(Duration.ofDays(day - DAYS).plusHours(hour));
             if (hour == 3) {
                 injectFault(day);

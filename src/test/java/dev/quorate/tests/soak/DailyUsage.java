@@ -6,6 +6,7 @@ import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.MinioServer;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,6 +19,9 @@ import java.util.stream.Collectors;
 final class DailyUsage {
     /// Allows for jobs that run during a sample. Steady growth from zero would give about 1.7.
     private static final double GROWTH_MAX = 1.15;
+
+    /// The launcher's 256 carriers, and the pool's timer thread.
+    private static final long CARRIERS_MAX = 257;
 
     private final Path program;
     private final long pid;
@@ -41,10 +45,18 @@ final class DailyUsage {
                 "Live heap KiB",
                 number("\"$2\"/runtime/bin/jcmd $1 GC.class_histogram | awk '/^Total/ {print $3}'")
                         >> 10);
-        day.put("Threads", number("ls /proc/$1/task | wc -l"));
+        // The pool of virtual thread carriers grows whenever the CPU is scarce, up to its limit.
+        var carriers = number("cat /proc/$1/task/*/comm | grep -c ^ForkJoinPool-1-");
+        assertThat(carriers).isLessThanOrEqualTo(CARRIERS_MAX);
+        day.put("Threads", number("ls /proc/$1/task | wc -l") - carriers);
         day.put("Open files", number("ls /proc/$1/fd | wc -l"));
-        // The members' data and its quarantine are not the daemon's.
-        day.put("Disk KiB", number("du -sk --exclude=\"$3/data\" \"$3\" | cut -f1"));
+        // The members' data and its quarantine are not the daemon's. The activity ring has a fixed
+        // size, but is a sparse file that fills for 31 days.
+        assertThat(Files.size(stateRoot.resolve("clusters/prod/activity/minutes")))
+                .isLessThan(6 << 20);
+        day.put(
+                "Disk KiB",
+                number("du -sk --exclude=\"$3/data\" --exclude=minutes \"$3\" | cut -f1"));
         day.put("S3 requests", (long) proxy.requests().size());
         proxy.clearRequests();
         for (var bucket : List.of("primary", "secondary")) {
