@@ -225,6 +225,29 @@ class SystemdRestoreIT {
     }
 
     @Test
+    void reportsTheLossIfTheStartedMembersAreOlderThanTheBackups() throws Exception {
+        start(Style.DEBIAN, "3.4.23");
+        etcd.nodes()
+                .forEach(node ->
+                        node.succeed(
+                                "systemctl stop etcd; cp -a /var/lib/etcd/default /srv/image"));
+        etcd.nodes().forEach(node -> node.succeed("systemctl start --no-block etcd"));
+        etcd.nodes().forEach(etcd::awaitHealthy);
+        put(1, "only in the backup");
+        run("backup now -c prod").expect(0);
+        etcd.nodes()
+                .forEach(node ->
+                        node.succeed(
+                                "systemctl stop etcd; rm -r /var/lib/etcd/default; mv /srv/image"
+                                        + " /var/lib/etcd/default"));
+
+        run(RECOVER).expectRefusal(6, "the backups have revision");
+
+        run(LATEST).expect(0);
+        assertServes("only in the backup", 1, 2, 3);
+    }
+
+    @Test
     void continuesWithoutLostNodesAndIgnoresThemWhenTheyReturn() throws Exception {
         start(Style.DEBIAN, "3.4.23");
         put(3, "/registry/survives");

@@ -5,6 +5,7 @@ import com.github.luben.zstd.Zstd;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
@@ -29,6 +30,7 @@ import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +59,7 @@ public final class HourlyHistory {
     private Path file;
     private LogPosition position;
     private Instant now;
+    private SegmentEncryption segmentEncryption = SegmentEncryption.NONE;
 
     /// @param work an empty directory
     /// @param start the time one hour before the first snapshot
@@ -76,6 +79,15 @@ public final class HourlyHistory {
                         ChainKey.NONE);
     }
 
+    /// Encrypts all objects. It must be called before the first hour passes.
+    public void encrypt(AgeRecipients recipients) {
+        segmentEncryption = new SegmentEncryption(ChainKey.random(), recipients);
+        encryption = Optional.of(new Manifest.Encryption(recipients.texts(), ""));
+        position =
+                LogPosition.start(
+                        GoldenBackup.LINEAGE, position.revision(), segmentEncryption.key());
+    }
+
     /// Returns the time of the last snapshot.
     public Instant now() {
         return now;
@@ -90,8 +102,7 @@ public final class HourlyHistory {
     }
 
     private void archive() throws Exception {
-        try (var tail =
-                ActiveSegment.open(work.resolve("tail"), position, SegmentEncryption.NONE)) {
+        try (var tail = ActiveSegment.open(work.resolve("tail"), position, segmentEncryption)) {
             tail.begin(position.revision() + 1);
             tail.event(false, put(position.revision() + 1, archiverDiverged ? "wrong" : "right"));
             tail.end(now.minusSeconds(2), now.minusSeconds(1));
@@ -124,6 +135,13 @@ public final class HourlyHistory {
         long revision = position.revision();
         var report = advance(revision);
         var data = Zstd.compress(Files.readAllBytes(file));
+        if (segmentEncryption.enabled()) {
+            var encrypted = new ByteArrayOutputStream();
+            try (var out = segmentEncryption.recipients().encrypt(encrypted)) {
+                out.write(data);
+            }
+            data = encrypted.toByteArray();
+        }
         var source =
                 new Manifest.Source(
                         "prod-1",

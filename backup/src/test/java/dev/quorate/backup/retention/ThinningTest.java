@@ -6,6 +6,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.repository.AgeTestKeys;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.HourlyHistory;
 
@@ -193,6 +194,35 @@ class ThinningTest {
 
         assertThat(retained()).hasSize(5);
         assertThat(done.corrupt()).singleElement().asString().contains("data.zst");
+    }
+
+    @Test
+    void thinsEncryptedSnapshotsOnlyBehindAnIntactBase() throws Exception {
+        history.encrypt(AgeTestKeys.RECIPIENTS);
+        history.pass(5);
+        var base = stored.file(history.snapshots.getFirst(), "data.zst.age");
+        flipByte(base);
+
+        assertThat(prune().corrupt()).hasSize(1);
+        assertThat(retained()).hasSize(5);
+
+        flipByte(base);
+
+        assertThat(prune().corrupt()).isEmpty();
+        assertThat(retained()).containsExactly(0, 3, 4);
+    }
+
+    @Test
+    void keepsSnapshotsBehindASegmentThatIsLostAfterPlanning() throws Exception {
+        history.pass(7);
+        var pruner = pruner(TWO_HOURS);
+        var plan = pruner.plan();
+        Files.delete(stored.file(history.segments.get(3)));
+
+        var done = pruner.execute(plan, () -> {});
+
+        assertThat(retained()).containsExactly(0, 3, 4, 5, 6);
+        assertThat(done.corrupt()).hasSize(2).allMatch(problem -> problem.endsWith("are missing"));
     }
 
     @Test

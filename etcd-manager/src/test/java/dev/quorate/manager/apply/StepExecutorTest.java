@@ -13,12 +13,15 @@ import dev.quorate.manager.apply.StepOutcome.Failed;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
+import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.EtcdException.Kind;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
 import dev.quorate.manager.host.Host;
+import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
@@ -41,6 +44,7 @@ import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.model.RemediationState.Maintenance;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -155,6 +159,32 @@ class StepExecutorTest {
         }
         assertThat(data).exists();
         assertThat(hosts().inspect(host).identity()).contains(permit);
+    }
+
+    @Test
+    void neitherStartsNorRelabelsTheDataOfAnotherMember() throws Exception {
+        var host = spec.hosts().getFirst();
+        var other =
+                OWNER.record(
+                        "c-4",
+                        "run-1",
+                        Optional.empty(),
+                        Optional.empty(),
+                        IdentityRecord.State.PERMITTED,
+                        Instant.EPOCH);
+        hosts().writeRecord(host, other);
+
+        for (var step :
+                List.<PlanStep>of(
+                        new StartMember(host.name(), "c-1", new StartMode.Resume()),
+                        new RecordMemberId(host.name(), "c-1", FIRST, CLUSTER))) {
+            assertThat(executor().execute(step, view("c-1"), () -> {}))
+                    .isInstanceOf(Failed.class)
+                    .asString()
+                    .contains("does not name c-1");
+        }
+
+        assertThat(hosts().inspect(host).identity()).contains(other);
     }
 
     /// Another member was started on the host in the meantime.

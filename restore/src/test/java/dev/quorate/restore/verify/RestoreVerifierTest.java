@@ -16,11 +16,13 @@ import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.plan.model.RemediationState.Maintenance;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
@@ -33,14 +35,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 class RestoreVerifierTest {
     private static final String SOURCE = "00000000000000c1";
@@ -49,13 +54,26 @@ class RestoreVerifierTest {
 
     @TempDir private Path root;
 
-    /// A single fake member that can hash only its latest revision. A lease has expired since it
+    /// Fake members that can hash only their latest revision. A lease has expired since they
     /// started at revision 40.
-    private record Moved(HostSpec host) implements Etcd {
+    ///
+    /// @param hashes one per host
+    private record Moved(List<HostSpec> hosts, List<Integer> hashes) implements Etcd {
         private static final long CLUSTER = 0xc2;
         private static final long TERM = 2;
         private static final long REVISION = 41;
-        private static final MemberId MEMBER = new MemberId(7);
+        private static final MemberId LEADER = new MemberId(1);
+
+        private int index(Endpoint endpoint) {
+            return hosts.stream()
+                    .map(host -> Endpoint.of(URI.create(host.clientUrl())))
+                    .toList()
+                    .indexOf(endpoint);
+        }
+
+        private MemberId id(Endpoint endpoint) {
+            return new MemberId(index(endpoint) + 1L);
+        }
 
         @Override
         public void maintain(Endpoint endpoint, Maintenance request, Duration deadline) {
@@ -67,8 +85,8 @@ class RestoreVerifierTest {
             var status =
                     new EndpointProbe.Status(
                             CLUSTER,
-                            MEMBER,
-                            Optional.of(MEMBER),
+                            id(endpoint),
+                            Optional.of(LEADER),
                             false,
                             TERM,
                             REVISION,
@@ -84,20 +102,26 @@ class RestoreVerifierTest {
 
         @Override
         public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline) {
-            var member =
-                    new EtcdMember(
-                            MEMBER,
-                            "again-1",
-                            List.of(host.peerUrl()),
-                            List.of(host.clientUrl()),
-                            false);
-            return new MemberList(CLUSTER, MEMBER, TERM, barrier, List.of(member));
+            var members =
+                    IntStream.range(0, hosts.size())
+                            .mapToObj(i ->
+                                    new EtcdMember(
+                                            new MemberId(i + 1L),
+                                            "again-" + (i + 1),
+                                            List.of(hosts.get(i).peerUrl()),
+                                            List.of(hosts.get(i).clientUrl()),
+                                            false));
+            return new MemberList(CLUSTER, id(endpoint), TERM, barrier, members.toList());
         }
 
         @Override
-        public MemberHash hash(Endpoint endpoint, long revision, Duration deadline) {
-            assertThat(revision).isZero();
-            return new MemberHash(MEMBER, REVISION, REVISION - 1, 99);
+        public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
+                throws EtcdException {
+            if (revision != 0 && revision != REVISION) {
+                throw new EtcdException(EtcdException.Kind.OUT_OF_RANGE, "compacted");
+            }
+            return new MemberHash(
+                    id(endpoint), REVISION, REVISION - 1, hashes.get(index(endpoint)));
         }
 
         @Override
@@ -143,10 +167,15 @@ class RestoreVerifierTest {
                 List.of());
     }
 
-    private Cluster prepare(EtcdVersion version) throws IOException {
+    private Cluster prepare(EtcdVersion version, int members) throws IOException {
         var spec =
-                new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
-                        .create("again", 1, version, root.resolve("data"));
+                new LocalClusterSpec(
+                                (_, _) ->
+                                        IntStream.range(0, members)
+                                                .mapToObj(i -> new PortPair(20_000 + i, 21_000 + i))
+                                                .toList(),
+                                Set.of())
+                        .create("again", members, version, root.resolve("data"));
         return new ClusterRegistry(stateRoot(), InstantSource.system(), new Random(1))
                 .prepare(spec, "dev/x@40", Optional.empty());
     }
@@ -164,40 +193,59 @@ class RestoreVerifierTest {
     /// A timeout says nothing about the data, so the error must not suggest destroying the cluster.
     @Test
     void reportsTimeoutRatherThanMismatchWhenClusterIsUnreachable() throws Exception {
-        try (var cluster = prepare(EtcdVersion.DEFAULT)) {
+        try (var cluster = prepare(EtcdVersion.DEFAULT, 1)) {
             expectRefusal(
                     ErrorCode.ETCD_TIMEOUT, new RestoreVerifier(SOURCE, rebuilt(-1)), cluster);
         }
     }
 
-    @Test
-    void comparesEveryKeyWhenLeaseExpiredBeforeFirstHash() throws Exception {
-        Cluster.ClusterPorts outside;
-        try (var prepared = prepare(EtcdVersion.parse(OLD))) {
+    private Cluster serving(List<Integer> hashes) throws Exception {
+        try (var prepared = prepare(EtcdVersion.parse(OLD), hashes.size())) {
             // An etcd on a host without an identity record is not taken for the cluster.
             var owner = prepared.owner();
-            prepared.hosts()
-                    .writeRecord(
-                            prepared.spec().hosts().getFirst(),
-                            new IdentityRecord(
-                                    owner.managerUid(),
-                                    "again",
-                                    owner.clusterUid(),
-                                    owner.incarnation(),
-                                    "again-1",
-                                    Optional.empty(),
-                                    Optional.empty(),
-                                    IdentityRecord.State.PLACED,
-                                    Instant.EPOCH));
-            outside =
+            var hosts = prepared.spec().hosts();
+            for (var host : hosts) {
+                prepared.hosts()
+                        .writeRecord(
+                                host,
+                                new IdentityRecord(
+                                        owner.managerUid(),
+                                        "again",
+                                        owner.clusterUid(),
+                                        owner.incarnation(),
+                                        "again-" + (hosts.indexOf(host) + 1),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        IdentityRecord.State.PLACED,
+                                        Instant.EPOCH));
+            }
+            return Cluster.open(
+                    stateRoot(),
+                    stateRoot().cluster("again").orElseThrow(),
                     new Cluster.ClusterPorts(
-                            new Moved(prepared.spec().hosts().getFirst()),
+                            new Moved(hosts, hashes),
                             prepared.hosts(),
                             FanOut.threads(1),
-                            Clock.of(InstantSource.system()));
+                            Clock.of(InstantSource.system())));
         }
-        try (var cluster =
-                Cluster.open(stateRoot(), stateRoot().cluster("again").orElseThrow(), outside)) {
+    }
+
+    @Test
+    void comparesMembersWithEachOtherAfterACompaction() throws Exception {
+        var hashes = new ArrayList<>(List.of(99, 99, 99));
+        var verifier = new RestoreVerifier(SOURCE, rebuilt(-1), (_, _, _) -> KEYS);
+        try (var cluster = serving(hashes)) {
+            assertThat(verifier.verify(cluster).revision()).isEqualTo(41);
+
+            hashes.set(2, 98);
+
+            expectRefusal(ErrorCode.VERIFICATION_FAILED, verifier, cluster);
+        }
+    }
+
+    @Test
+    void comparesEveryKeyWhenLeaseExpiredBeforeFirstHash() throws Exception {
+        try (var cluster = serving(List.of(99))) {
             var same =
                     new RestoreVerifier(
                             SOURCE, rebuilt(40), (_, _, _) -> KEYS, (_, _, _) -> Optional.empty());
