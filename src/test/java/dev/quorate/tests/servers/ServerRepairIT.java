@@ -258,11 +258,11 @@ class ServerRepairIT {
             await("a write to the majority", () -> client.run(put), run -> run.exitCode() == 0);
             awaitProbeAfter(GRACE.multipliedBy(5));
 
-            System.out.println(status().expect(4));
+            assertThat(status().expect(4).out())
+                    .containsIgnoringWhitespaces("still serve clients behind a network partition");
             quorate.run("member", "replace", "prod-2", "-c", "prod", "--yes").expect(6);
-            System.out.println(
-                    quorate.run("dr", "recover-quorum", "-c", "prod", "--confirm", "prod")
-                            .expectRefusal(6, "--override unreachable-hosts"));
+            quorate.run("dr", "recover-quorum", "-c", "prod", "--confirm", "prod")
+                    .expectRefusal(6, "--override unreachable-hosts");
             assertThat(cluster.journalLines()).isEqualTo(journal);
 
             majority.forEach(host -> host.succeed("iptables -F"));
