@@ -150,9 +150,17 @@ public record MemberStatus(
         if (host.running()) {
             return MemberView.State.UNRESPONSIVE;
         }
-        return host.data() == HostView.Data.PRESENT
-                ? MemberView.State.CRASHED
-                : MemberView.State.LOST;
+        if (host.data() == HostView.Data.PRESENT) {
+            return MemberView.State.CRASHED;
+        }
+        var neverStarted =
+                host.identity()
+                        .map(DataOwner::stage)
+                        .filter(stage ->
+                                stage == DataOwner.Stage.PERMITTED
+                                        || stage == DataOwner.Stage.PLACED)
+                        .isPresent();
+        return neverStarted ? MemberView.State.UNSTARTED : MemberView.State.LOST;
     }
 
     private static State refine(

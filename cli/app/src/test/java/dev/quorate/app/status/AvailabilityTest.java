@@ -11,6 +11,8 @@ import dev.quorate.manager.observe.ProbeResult;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.time.Instant;
@@ -46,6 +48,36 @@ class AvailabilityTest {
                             "no restored member is responding",
                             "dev-1 is still running with the data from before the restore, and may"
                                     + " accept writes that the restore discards");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PERMITTED, has not been started",
+        "PLACED, has not been started",
+        "JOINED, has lost its data"
+    })
+    void onlyAMemberThatHadDataHasLostIt(
+            DataOwner.Stage stage, String message, @TempDir Path directory) throws Exception {
+        var state = new TestState(directory);
+        state.register("dev");
+        try (var cluster = state.app().open("dev")) {
+            var host =
+                    new HostView(
+                            cluster.spec().hosts().getFirst(),
+                            true,
+                            Optional.of(
+                                    new DataOwner(
+                                            true, "dev", "new", "dev-1", Optional.empty(), stage)),
+                            Optional.empty(),
+                            HostView.Data.NONE,
+                            Optional.empty(),
+                            new ProbeResult.NoResponse(""));
+            var view = new ClusterView(Instant.now(), Optional.empty(), List.of(host));
+
+            assertThat(Availability.of(cluster.spec(), view, Diagnosis.NONE))
+                    .extracting(Condition::message)
+                    .contains("dev-1 " + message);
         }
     }
 }

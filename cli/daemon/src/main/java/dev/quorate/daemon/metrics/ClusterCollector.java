@@ -93,6 +93,9 @@ public final class ClusterCollector implements ReconcileListener {
     /// The last time at which the cluster was probed or, not being active, needed no probe.
     private volatile Instant monitoredAt;
 
+    /// Whether the last probe may show the middle of a create or restore.
+    private volatile boolean probeOutdated;
+
     ClusterCollector(
             StoredClusterState state, InstantSource clock, DistributionDataPoint probeDurations) {
         this.probeDurations = probeDurations;
@@ -120,6 +123,7 @@ public final class ClusterCollector implements ReconcileListener {
         var read = due() || spec.external().isPresent() ? readCertificates(spec) : certificates();
         synchronized (this) {
             probe = Optional.of(new ClusterSample.Probe(spec, view));
+            probeOutdated = false;
             certificates = read;
             failure = Optional.empty();
         }
@@ -263,6 +267,7 @@ public final class ClusterCollector implements ReconcileListener {
         var lifecycle = lifecycle();
         if (lifecycle != State.ACTIVE) {
             monitoredAt = clock.instant();
+            probeOutdated = true;
             // A creation or destruction is a problem only if its command has exited.
             if (lifecycle != State.RESTORING
                     && read(
@@ -280,7 +285,13 @@ public final class ClusterCollector implements ReconcileListener {
         }
         var reported =
                 active.stream().anyMatch(each -> each.type() == Condition.Type.NOT_MONITORED);
-        return notMonitored(reported).map(added -> with(active, added)).or(this::probedConditions);
+        var known =
+                active.stream()
+                        .filter(each -> each.type() != Condition.Type.LIFECYCLE_INCOMPLETE)
+                        .toList();
+        return notMonitored(reported)
+                .map(added -> with(active, added))
+                .or(() -> probeOutdated ? lastProbe().map(_ -> known) : probedConditions());
     }
 
     /// Returns what notifications say besides the conditions, or empty before the first probe.

@@ -127,4 +127,19 @@ class ClusterCollectorTest {
         enter(State.DESTROYING);
         assertThat(after(2)).containsExactly(Type.LIFECYCLE_INCOMPLETE);
     }
+
+    @Test
+    void probeFromTheMiddleOfARestoreBeginsNoConditionAfterIt() throws IOException {
+        probe(3);
+        after(2);
+        enter(State.RESTORING);
+        probe(1);
+        after(2);
+
+        enter(State.ACTIVE);
+
+        assertThat(after(2)).doesNotContain(Type.QUORUM_LOST, Type.LIFECYCLE_INCOMPLETE);
+        probe(1);
+        assertThat(after(2)).contains(Type.QUORUM_LOST);
+    }
 }
