@@ -2,11 +2,15 @@ package dev.quorate.tests.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.Workstation;
 
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,7 +32,9 @@ import java.util.Map;
 /// `src/test/compatibility/write` has written.
 class CompatibilityIT {
     private static final String WRITTEN_IN = "/tmp/quorate-fixture";
+    private static final String RAISE_FORMAT = "sed -i -E 's/(\"format\" *: *)[0-9]+/\\1999/' ";
 
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
     @TempDir private Path directory;
 
     static List<Path> releases() throws IOException {
@@ -121,12 +127,23 @@ class CompatibilityIT {
             })
     void refusesNewerStateAndChangesNoFile(String command) throws IOException {
         unpack(releases().getLast());
-        shell("sed -i -E 's/(\"format\" *: *)[0-9]+/\\1999/' state/instance.json");
+        shell(RAISE_FORMAT + "state/instance.json");
         var digests = "find . -type f -exec sha256sum {} + | sort";
         var before = shell(digests);
 
         run("state", command).expectRefusal(6, "newer Quorate version (format 999");
 
         assertThat(shell(digests)).isEqualTo(before);
+    }
+
+    @Test
+    void runningDaemonExitsWhenANewerVersionRaisesTheFormat() throws Exception {
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        assertThat(daemon.awaitCondition(() -> daemon.errors().contains("daemon is active")))
+                .isTrue();
+
+        shell(RAISE_FORMAT + ShellText.quoted(quorate.stateRoot() + "/instance.json"));
+
+        assertThat(daemon.await().expect(6).err()).contains("newer Quorate version (format 999");
     }
 }

@@ -187,6 +187,7 @@ public final class Daemon {
                                 clock,
                                 this::stopping)) {
             while (!stopping() && clusters.holdsLock()) {
+                directory.requireSupported();
                 metrics.heartbeat(true);
                 listener.retry();
                 listener.announce(directory.root());

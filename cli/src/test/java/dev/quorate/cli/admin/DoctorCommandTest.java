@@ -63,4 +63,15 @@ class DoctorCommandTest {
         assertThat(result.exit()).isEqualTo(4);
         assertThat(result.out()).contains("not a directory", "\"verdict\" : \"FAILED\"");
     }
+
+    @Test
+    void failsForTheStateOfANewerVersion() throws IOException {
+        Files.writeString(
+                directory.resolve("instance.json"), "{\"format\": 999, \"managerUid\": \"a\"}");
+
+        var result = new Shell(directory).run("doctor", "-o", "json");
+
+        assertThat(result.exit()).isEqualTo(4);
+        assertThat(result.out()).contains("newer Quorate version");
+    }
 }

@@ -1,11 +1,13 @@
 package dev.quorate.app.doctor;
 
+import dev.quorate.OperatorException;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
 import dev.quorate.app.host.FsyncLatency;
 import dev.quorate.app.host.HostsCheck;
 import dev.quorate.app.host.Thresholds;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,6 +77,16 @@ final class StateDirectoryCheck {
         }
         if (!existing.equals(stateRoot)) {
             return CheckResult.ok("state directory", stateRoot + ": created on first use", limit);
+        }
+        try {
+            var _ = ManagerState.open(stateRoot);
+        } catch (OperatorException unusable) {
+            return new CheckResult(
+                    "state directory",
+                    CheckStatus.FAILED,
+                    unusable.problem(),
+                    limit,
+                    unusable.remedy());
         }
         var mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(stateRoot));
         // A container cannot change the mode of its volume, and has only one user.

@@ -98,6 +98,18 @@ public final class ManagerState {
         return this;
     }
 
+    /// Throws if a newer version has raised the format since this state was opened.
+    public void requireSupported() {
+        Optional<ManagerIdentity> stored;
+        try {
+            stored = identity(ManagerIdentity.KEY).readEssential();
+        } catch (IOException | OperatorException unknown) {
+            // Backups must continue while the state is unavailable.
+            return;
+        }
+        stored.ifPresent(found -> found.requireSupported(store));
+    }
+
     public SharedStateCheck sharing() {
         return new SharedStateCheck(root, store);
     }
