@@ -18,7 +18,7 @@ java_minimum=25.0.5
 
 warn_of_old_java() {
     printf '%s\n' "$java_minimum" "$java_version" | sort -CV ||
-        echo "warning: the bundled JDK $java_version is older than $java_minimum and may lack security fixes; set JAVA25_HOME to a newer JDK" >&2
+        echo "warning: the bundled JDK $java_version is older than $java_minimum and may lack security fixes; set QUORATE_JDK to a newer JDK" >&2
 }
 
 # Installs the launcher, the jar $2 and its native library into the directory $1.
