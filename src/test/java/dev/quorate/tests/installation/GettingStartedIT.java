@@ -36,9 +36,10 @@ class GettingStartedIT {
         var shell = Workstation.withoutTools(Guide.ROOT).with(quorate.environment());
 
         shell.succeed(
-                Guide.read("README.md")
-                        .with("src/test/run", "src/test/run --help")
-                        .script("Try it from a checkout"));
+                Guide.onTerminal(
+                        Guide.read("README.md")
+                                .with("src/test/run", "src/test/run --help")
+                                .script("Try it from a checkout")));
 
         assertThat(shell.succeed("cli/bin/quorate etcdctl -c prod2 -- get greeting"))
                 .endsWith("hello");

@@ -75,9 +75,12 @@ public record Guide(String text) {
     /// Runs a script in root's home directory on a terminal, and answers each prompt with yes. The
     /// script stops at the first command that fails.
     static CommandRun type(TestHost host, String script) {
-        return host.run(
-                "cd; printf 'y\\n%.0s' {1..9} | NO_COLOR=1 SHELL=/bin/bash script -qec "
-                        + ShellText.quoted("set -ev\n" + script)
-                        + " /dev/null");
+        return host.run("cd; " + onTerminal(script));
+    }
+
+    static String onTerminal(String script) {
+        // apt discards input that is typed ahead, so the answer is repeated.
+        return "NO_COLOR=1 SHELL=/bin/bash script --echo never -qec %s /dev/null < <(while echo y; do sleep 1; done 2>/dev/null)"
+                .formatted(ShellText.quoted("set -ev\n" + script));
     }
 }
