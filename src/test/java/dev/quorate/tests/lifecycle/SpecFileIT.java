@@ -11,6 +11,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,10 +77,11 @@ class SpecFileIT {
                 .containsExactly("hosts[d]");
     }
 
-    @Test
-    void warnsIfAnEarlierClusterOfTheSameNameHasBackupsInTheStore(@TempDir Path directory)
-            throws IOException {
-        var store = "file://" + Files.createDirectory(directory.resolve("store"));
+    @ParameterizedTest
+    @ValueSource(strings = {"store", "state/store"})
+    void warnsIfAnEarlierClusterOfTheSameNameHasBackupsInTheStore(
+            String path, @TempDir Path directory) throws IOException {
+        var store = "file://" + Files.createDirectories(directory.resolve(path));
         var other = new InProcessCli(directory.resolve("state"));
         String[] create = {
             "cluster",

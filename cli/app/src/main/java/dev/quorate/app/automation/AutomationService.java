@@ -235,7 +235,9 @@ public record AutomationService(
                     Optional.of(error.problem()),
                     Optional.empty(),
                     Optional.of(error.remedy())
-                            .filter(_ -> error.code() == ErrorCode.SIGNER_REPLACED));
+                            .filter(_ ->
+                                    error.code() == ErrorCode.SIGNER_REPLACED
+                                            || error.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER));
         }
     }
 

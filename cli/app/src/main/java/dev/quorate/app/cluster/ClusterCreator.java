@@ -29,6 +29,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -82,11 +83,13 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
         return new Plan(request, spec, interrupted.isPresent());
     }
 
-    /// In the state directory, another store is chosen instead.
+    /// If the spec names no store, an unused one is chosen instead.
     private void warnOfUsedFolder(ManagedSpec spec, ProgressListener progress) throws IOException {
-        var own = new StoreAddress.Directory(app.managerState().store());
-        var address = spec.backup().store().orElse(own);
-        if (!address.equals(own)
+        var address = spec.backup().store().orElse(null);
+        var own = app.managerState().store();
+        var createdLater = new StoreAddress.Directory(own).equals(address) && !Files.exists(own);
+        if (address != null
+                && !createdLater
                 && ClusterStore.belongsToAnother(
                         address, spec.name(), SigningKey.create(), progress)) {
             progress.warning(
