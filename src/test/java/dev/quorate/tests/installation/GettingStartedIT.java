@@ -61,7 +61,8 @@ class GettingStartedIT {
                                     s3.endpoint());
             var readme = Guide.read("README.md").scripts();
 
-            type(node, aws + readme.get(0)).expect(0);
+            // apt discards the answers that are typed ahead, so each command gets its own terminal.
+            readme.get(0).lines().forEach(command -> type(node, aws + command).expect(0));
             assertThat(type(node, aws + readme.get(1)).expect(0).out()).contains("HEALTHY");
 
             var guide =

@@ -79,8 +79,8 @@ public record Guide(String text) {
     }
 
     static String onTerminal(String script) {
-        // apt discards input that is typed ahead, so the answer is repeated.
-        return "NO_COLOR=1 SHELL=/bin/bash script --echo never -qec %s /dev/null < <(while echo y; do sleep 1; done 2>/dev/null)"
-                .formatted(ShellText.quoted("set -ev\n" + script));
+        return "printf 'y\\n%.0s' {1..9} | NO_COLOR=1 SHELL=/bin/bash script -qec "
+                + ShellText.quoted("set -ev\n" + script)
+                + " /dev/null";
     }
 }

@@ -65,6 +65,8 @@ class DaemonSoak {
                 store: s3://primary
                 s3: {endpoint: "%1$s", pathStyle: true}
                 secondary: {store: "s3://secondary", s3: {endpoint: "%1$s", pathStyle: true}}
+                # A busy machine would skip hourly snapshots, and the figures would follow its load.
+                snapshots: {cron: "0 */2 * * *"}
                 archive: {flushEvery: 1s}
                 retention: {keep: 3, window: %2$dd, hourly: 12, daily: 5, weekly: 0}
             """;
