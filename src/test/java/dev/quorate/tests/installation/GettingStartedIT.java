@@ -61,7 +61,7 @@ class GettingStartedIT {
                                     s3.endpoint());
             var readme = Guide.read("README.md").scripts();
 
-            // apt discards the answers that are typed ahead, so each command gets its own terminal.
+            // A command reads all answers that are typed ahead, so each gets its own terminal.
             readme.get(0).lines().forEach(command -> type(node, aws + command).expect(0));
             assertThat(type(node, aws + readme.get(1)).expect(0).out()).contains("HEALTHY");
 
@@ -98,7 +98,7 @@ class GettingStartedIT {
                     newMachine
                             + "; cp /root/quorate.{crt,key} /etc/kubernetes/pki/etcd/ca.crt"
                             + " /etc/quorate");
-            type(node, aws + outside.get(1)).expect(0);
+            outside.get(1).lines().forEach(command -> type(node, aws + command).expect(0));
         }
     }
 

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 /// Tests that the faults of [TestHosts] and the setup of [KubeadmCluster] have their intended
 /// effect.
 @Tag("full")
-class TestHostsIT {
+class HostFixtureIT {
     @Test
     void hostsCanBeDisconnectedRestartedAndReplaced() throws Exception {
         Path key;
