@@ -256,8 +256,7 @@ class TamperedStoreIT {
         replace(manifest, signed(read(manifest)));
 
         restore(bench.manager, "--to-snapshot", newer)
-                .expectRefusal(
-                        12, "signed by the untrusted key", "--to-snapshot " + older, "add --trust");
+                .expectRefusal(12, "signed by the untrusted key", "--to-snapshot " + older);
         assertThat(expectRestored("--latest")).isEqualTo(last);
         expectReported(newer, "signed by another key");
     }

@@ -75,11 +75,7 @@ record BackupFilter(RestorableCatalog catalog) {
                     ErrorCode.SIGNER_NOT_KNOWN.error(
                             "backup %s is signed by the untrusted key %s"
                                     .formatted(backup.id(), signer.fingerprint()),
-                            another()
-                                    + "\n"
-                                    + "for the backups of an earlier cluster or manager, add"
-                                    + " --trust with the fingerprint from your copy of its"
-                                    + " runbook");
+                            another());
             case SignatureStatus.Unsigned _ ->
                     ErrorCode.SIGNATURE_INVALID.error(
                             "backup %s is not signed, so its origin cannot be verified"
