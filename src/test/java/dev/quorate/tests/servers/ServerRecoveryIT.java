@@ -87,9 +87,12 @@ class ServerRecoveryIT {
         fleet.host(1).start();
         fleet.host(2).start();
         await().atMost(DEADLINE).ignoreExceptions().until(() -> value(cluster, lost).equals("old"));
+        fleet.host(1).succeed("systemctl stop ssh; pkill -x sshd || true");
         var status = cluster.status();
         assertThat(ManagedCluster.each(status, "name")).containsExactly("prod-4", "prod-5");
-        assertThat(status.toString()).contains("may serve old data on: h1, h2");
+        assertThat(status.toString())
+                .contains("may serve old data on: h1, h2", "cannot log in to host h1");
+        fleet.host(1).succeed("systemctl start ssh");
 
         run("restore keys -c prod --key config --latest --into prod --on-conflict overwrite --yes")
                 .expect(0);

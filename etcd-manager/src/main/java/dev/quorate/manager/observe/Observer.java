@@ -62,8 +62,8 @@ public final class Observer {
     private final Supplier<Optional<Long>> recordedClusterId;
     private final ServerInspections inspections = new ServerInspections();
 
-    /// The unreachable servers that had no member in the last observation. Probing them would only
-    /// cost a timeout.
+    /// The servers that had no member and gave no sign of life in the last observation. Probing
+    /// them would only cost a timeout.
     private volatile Set<HostSpec> deadSpares = Set.of();
 
     /// The purpose of an observation, which decides how servers are inspected.
@@ -144,6 +144,8 @@ public final class Observer {
                         .filter(at ->
                                 membership.isPresent()
                                         && !at.reachable()
+                                        && !at.unreadable()
+                                        && !at.anyEtcdResponds()
                                         && !peerUrls.contains(at.spec().peerUrl()))
                         .map(HostView::spec)
                         .collect(Collectors.toSet());

@@ -86,18 +86,7 @@ public final class Conditions {
                 .flatMap(last -> last.condition(spec, view))
                 .ifPresent(conditions::add);
         conditions.addAll(Availability.ssh(spec, view));
-        var superseded =
-                view.hosts().stream().filter(HostView::superseded).map(HostView::name).toList();
-        if (!superseded.isEmpty() && state.record().state() == State.ACTIVE) {
-            conditions.add(
-                    Condition.of(
-                                    Type.LIFECYCLE_INCOMPLETE,
-                                    "members from before the restore may serve old data on: "
-                                            + String.join(", ", superseded))
-                            .withRemedy(
-                                    "quorate cluster apply -c %s  # stops them and quarantines their data"
-                                            .formatted(spec.name())));
-        }
+        oldMembers(state, view).ifPresent(conditions::add);
         if (spec instanceof ManagedSpec managed) {
             rollout(state, managed, view).ifPresent(conditions::add);
         }
@@ -148,6 +137,36 @@ public final class Conditions {
                 each.withRemedy(RestoreSuggestion.withIdentity(each.remedy().orElse(""), spec)));
         conditions.sort(Comparator.comparing(Condition::type));
         return List.copyOf(conditions);
+    }
+
+    private static Optional<Condition> oldMembers(StoredClusterState state, ClusterView view)
+            throws IOException {
+        var record = state.record();
+        var restored = record.inPlace().isPresent() && view.leader().isPresent();
+        // Without SSH, an old member shows itself by this cluster's certificate and another cluster
+        // ID.
+        var hosts =
+                view.hosts().stream()
+                        .filter(host ->
+                                host.superseded()
+                                        || (restored
+                                                && !host.reachable()
+                                                && host.foreignCluster().isPresent()))
+                        .toList();
+        if (hosts.isEmpty() || record.state() != State.ACTIVE) {
+            return Optional.empty();
+        }
+        var remedy =
+                hosts.stream().anyMatch(HostView::reachable)
+                        ? "quorate cluster apply -c %s  # stops them and quarantines their data"
+                        : "quorate host check -c %s  # Quorate needs SSH to stop them";
+        return Optional.of(
+                Condition.of(
+                                Type.LIFECYCLE_INCOMPLETE,
+                                "members from before the restore may serve old data on: "
+                                        + String.join(
+                                                ", ", hosts.stream().map(HostView::name).toList()))
+                        .withRemedy(remedy.formatted(state.name())));
     }
 
     /// Returns the condition of a cluster that is half created or half destroyed.
