@@ -305,6 +305,31 @@ class SurvivorIT {
         assertHasExactlyTheAcknowledgedWrites(cluster);
     }
 
+    /// The new log passes the index that the restored file has from the old one.
+    @Test
+    @Tag("full")
+    void continuesTheRestoredFileWithTheWholeNewLog() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        try (var client = client(cluster, 0)) {
+            for (var i = 0; i < 10; i++) {
+                put(client, "old/" + i, 1);
+            }
+        }
+        run("backup now -c dev").expect(0);
+        run("restore run -c dev --latest --in-place --confirm dev").expect(0);
+        try (var client = client(cluster, 0)) {
+            for (var i = 0; i < 40; i++) {
+                put(client, "new/" + i, 1);
+            }
+        }
+        killAllAndWipe(cluster);
+        new DatabasePages(cluster.dataDirectory("local-1")).zeroContaining("old/");
+
+        run(RECOVER).expect(0);
+
+        assertHasExactlyTheAcknowledgedWrites(cluster);
+    }
+
     @Test
     @Tag("full")
     void readsADatabaseWhoseLogIsMissing() throws Exception {

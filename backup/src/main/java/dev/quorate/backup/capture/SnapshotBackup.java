@@ -404,7 +404,7 @@ public final class SnapshotBackup {
                         context.lineage(),
                         context.clusterId(),
                         etcdVersion,
-                        new Manifest.Source("in-place restore", MemberId.NONE, report.revision()),
+                        Manifest.Source.restored(report.revision()),
                         report.revision(),
                         toolVersion,
                         source.started().truncatedTo(ChronoUnit.MILLIS),

@@ -74,6 +74,11 @@ public record Manifest(
             this(name, member, barrierRevision, Optional.empty());
         }
 
+        /// Returns the source of the file that an in-place restore has installed on the members.
+        public static Source restored(long revision) {
+            return new Source("in-place restore", MemberId.NONE, revision);
+        }
+
         public Source withArchive(Optional<Long> revision) {
             return new Source(name, member, barrierRevision, revision);
         }

@@ -6,6 +6,7 @@ import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.recovery.RecoverySource.Point;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
@@ -215,7 +216,15 @@ final class Survivors implements Closeable {
                     var directory = work.resolve("backup.db", found.manifest().raw().bytes());
                     var file = Files.createDirectories(directory.resolve("snap")).resolve("db");
                     scope.repository().fetch(found.manifest(), file, TransferListener.none());
-                    backup = Optional.of(DataDirectory.open(directory));
+                    backup =
+                            Optional.of(
+                                    found.manifest()
+                                                    .source()
+                                                    .equals(
+                                                            Manifest.Source.restored(
+                                                                    found.manifest().revision()))
+                                            ? DataDirectory.openRestored(directory)
+                                            : DataDirectory.open(directory));
                     break;
                 }
             }

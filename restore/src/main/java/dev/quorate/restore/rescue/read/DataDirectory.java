@@ -104,6 +104,15 @@ public final class DataDirectory implements Closeable {
         }
     }
 
+    /// Opens a directory whose database is the file that a cluster was restored from. Its index and
+    /// term belong to the log of the earlier cluster, so the whole new log follows it.
+    public static DataDirectory openRestored(Path path) throws IOException {
+        var directory = open(path);
+        directory.trees.retainAll(directory.trees.stream().limit(1).toList());
+        directory.trees.forEach(Tree::precedeLog);
+        return directory;
+    }
+
     private void read() throws IOException {
         if (Files.isDirectory(path)) {
             // Without access, the directory would seem to be empty.

@@ -28,6 +28,7 @@ public final class Tree {
     private final Map<String, BucketHeader> buckets = new HashMap<>();
     private Map<String, Bytes> meta = Map.of();
     private @Nullable Keys keys;
+    private boolean precedesLog;
 
     /// Receives a record of a bucket other than `key`, and returns whether it is valid.
     public interface RecordVisitor {
@@ -164,12 +165,17 @@ public final class Tree {
 
     /// Returns the index of the last log entry that this commit includes.
     public long index() {
-        return number("consistent_index");
+        return precedesLog ? 1 : number("consistent_index");
     }
 
     /// Returns the term of that entry, or 0 before etcd 3.5.
     public long term() {
-        return number("term");
+        return precedesLog ? 1 : number("term");
+    }
+
+    /// Places this commit at the first entry of a restored log, which only adds a member.
+    void precedeLog() {
+        precedesLog = true;
     }
 
     /// Returns the revision up to which history may be missing, or 0.
