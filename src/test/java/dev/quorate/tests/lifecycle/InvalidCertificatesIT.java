@@ -82,7 +82,10 @@ class InvalidCertificatesIT {
                 .startsWith("timedatectl")
                 .contains("rotate-ca start -c dev")
                 .doesNotContain("renew");
-        quorate.succeed("member", "stop", "dev-1", "-c", "dev", "--dry-run");
+        // Stopping needs no TLS connection, so only the quorum check objects.
+        var stop = "member stop dev-1 -c dev --dry-run";
+        quorate.run(stop.split(" ")).expectRefusal(6, "--override quorum-margin");
+        quorate.succeed((stop + " --override quorum-margin --reason clock").split(" "));
     }
 
     /// Checks that `cluster status` and `cluster apply` agree, and returns their remedy.
