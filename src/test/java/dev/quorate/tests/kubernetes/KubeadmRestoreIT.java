@@ -198,9 +198,12 @@ public class KubeadmRestoreIT {
                 file,
                 spec.replace("address: " + last.address(), "address: " + last.address() + "0"));
         var unreachable = run(LATEST);
+        Files.writeString(file, Files.readString(file).replace("- name: h3", "- name: third"));
+        var renamed = run(LATEST);
         Files.writeString(file, spec);
         uncovered.expectRefusal(6, "no host in the spec runs member h3");
-        unreachable.expectRefusal(15, "h3");
+        unreachable.expectRefusal(15, "h3", "etcd still responds");
+        renamed.expectRefusal(6, "member h3", "cannot inspect: third");
 
         assertThat(first.succeed(processes)).isEqualTo(before);
     }

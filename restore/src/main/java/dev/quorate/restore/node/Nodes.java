@@ -213,18 +213,27 @@ public record Nodes(
                 var label =
                         "member %s (%s)"
                                 .formatted(member.name(), String.join(", ", member.peerUrls()));
-                var host = hostAt(member.peerUrls().getFirst()).filter(lost::containsKey);
+                // A host's SSH address and name can both differ from its member's.
+                var host =
+                        hostAt(member.peerUrls().getFirst())
+                                .filter(lost::containsKey)
+                                .orElse(member.name());
+                var doubt =
+                        lost.isEmpty()
+                                ? ""
+                                : ", unless it is one that Quorate cannot inspect: "
+                                        + String.join(", ", lost.keySet());
                 var refusal =
-                        host.map(lost::get)
-                                .orElseGet(() ->
-                                        wrongHosts(cluster, "no host in the spec runs " + label));
+                        lost.getOrDefault(
+                                host,
+                                wrongHosts(cluster, "no host in the spec runs " + label + doubt));
                 if (view.answers().stream()
                         .anyMatch(answer -> answer.member().toString().equals(member.id()))) {
                     throw refusal.withProblem(
                             "%s; etcd still responds there, and would keep serving the old data"
                                     .formatted(refusal.problem()));
                 }
-                omitted.put(host.orElse(member.name()), refusal);
+                omitted.put(host, refusal);
             }
         }
         for (var endpoint : vanished()) {
