@@ -107,7 +107,7 @@ class ReleaseIT {
                 """);
     }
 
-    /// One text covers the Apache license, and MIT-0 needs none.
+    /// One text covers the Apache license, and MIT-0 needs none. Vert.x offers a choice of two.
     private static void assertLicenseTexts(Workstation files) {
         var texts =
                 files.succeed("ls licenses")
@@ -116,7 +116,7 @@ class ReleaseIT {
                         .toList();
         assertThat(
                         files.succeed(
-                                        "grep -vE '^ *\\([^)]*(Apache|MIT-0)'"
+                                        "grep -vE '^ *(\\([^)]*\\) )*\\([^)]*(Apache|MIT-0)'"
                                                 + " licenses/THIRD-PARTY.txt | grep -oP"
                                                 + " '\\([\\w.-]+:\\K[\\w.-]+'")
                                 .lines())
