@@ -96,6 +96,8 @@ class BackupIT {
                         Map.of(
                                 "QUORATE_HOME",
                                 stateRoot.toString(),
+                                "QUORATE_CACHE",
+                                root.resolve("cache").toString(),
                                 "QUORATE_ETCD_BIN",
                                 EtcdTestBinaries.of(VERSION).directory().toString()),
                         false,
