@@ -28,7 +28,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /// Tests that `dr rescue` does not build on a tree that is well-formed but false. The log is
-/// complete, so every result must be exact.
+/// complete, so the result must be exact unless etcd has written to that tree.
 @Tag("full")
 class RescueTreeIT {
     private static final String VERSION = "3.6.16";
@@ -113,6 +113,37 @@ class RescueTreeIT {
         write(record.value() + record.valueLength() - 6, 1, 'v', 7 << 3, 1, 7 << 3, 1);
 
         assertThat(expectExact(truth)).contains("the bucket key");
+    }
+
+    @Test
+    void noticesThatEtcdHasWrittenToAFalseTree() throws Exception {
+        // etcd overwrites the first few of the leaves that it no longer refers to.
+        for (var i = 100; i < 1000; i++) {
+            member.put("key/" + i);
+        }
+        commitTwice();
+        var truth = kill();
+        // The top page of the keys gets the content of the first leaf, and keeps its number.
+        var pages = new DatabasePages(database());
+        int leaf = pages.keyPages(DatabasePages.LEAF).getFirst() * DatabasePages.SIZE;
+        int top = pages.keyPages(DatabasePages.BRANCH).getFirst() * DatabasePages.SIZE;
+        try (var file = new RandomAccessFile(database().toFile(), "rw")) {
+            file.seek(top + Long.BYTES);
+            file.write(pages.bytes(leaf + Long.BYTES, DatabasePages.SIZE - Long.BYTES));
+        }
+        member = PlainMember.create(EtcdTestBinaries.of(VERSION), scratch);
+        assertThat(member.put("new")).isLessThan(truth.revision());
+        commitTwice();
+        member.close();
+
+        var file = scratch.resolve("rescued.db");
+        var run = Rescue.command(scratch, scratch.resolve("data"), "--to-file", file, "-o", "json");
+
+        var report = run.expect(3).json();
+        assertThat(report.path("verdict").asString()).as(run.out()).isEqualTo("unproven");
+        assertThat(report.path("keys").asInt()).as(run.out()).isGreaterThan(truth.keys().size());
+        assertThat(report.at("/damage/0/description").asString()).contains("reused");
+        assertThat(run.out()).doesNotContain("roles are lost");
     }
 
     private void grantLease() {

@@ -24,6 +24,11 @@ final class Anchors {
     /// A replay that begins with this entry must create this revision next.
     record Anchor(long index, long revision) {}
 
+    /// Defers the search, which reads all pages and the whole log.
+    interface Source {
+        Anchors get() throws IOException;
+    }
+
     private static final long NONE = -1;
     private static final long SEVERAL = -2;
 

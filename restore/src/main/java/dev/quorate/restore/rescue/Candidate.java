@@ -16,10 +16,10 @@ import java.util.Set;
 /// A well-formed tree can be false, because nothing bounds a bucket's top page or its last leaf. If
 /// such a page is stale or was reused, the newest record no longer fits the consistent index.
 ///
-/// @param matched whether an entry at or before the consistent index explains the newest record
+/// @param match the entry at or before the consistent index that explains the newest record, or 0
 /// @param unexplained the writes after that entry, which must all have failed
 /// @param lacksPut whether one of those writes cannot have failed
-record Candidate(Tree tree, boolean matched, int unexplained, boolean lacksPut) {
+record Candidate(Tree tree, long match, int unexplained, boolean lacksPut) {
 
     /// The number of requests that one commit of the database can plausibly cover.
     static final int RECENT = 1000;
@@ -38,7 +38,7 @@ record Candidate(Tree tree, boolean matched, int unexplained, boolean lacksPut) 
             }
             boolean deletes = request.kind() == Request.Kind.REVOKE || !request.deletes().isEmpty();
             if (newest.map(request::explains).orElse(mayLackTombstone && deletes)) {
-                return new Candidate(tree, true, writes, lacksPut);
+                return new Candidate(tree, index, writes, lacksPut);
             }
             writes += request.writes() ? 1 : 0;
             accepts &=
@@ -46,7 +46,20 @@ record Candidate(Tree tree, boolean matched, int unexplained, boolean lacksPut) 
                             && request.kind() != Request.Kind.AUTH_CHANGE;
             lacksPut |= accepts && request.puts().stream().anyMatch(Request.Put::plain);
         }
-        return new Candidate(tree, false, writes, lacksPut);
+        return new Candidate(tree, 0, writes, lacksPut);
+    }
+
+    boolean matched() {
+        return match > 0;
+    }
+
+    /// Returns whether etcd started on a false tree and wrote to it. The newest record then fits
+    /// the log, but earlier entries have created later revisions. A single anchor can mislead.
+    boolean reusesRevisions(Anchors.Source anchors) throws IOException {
+        long revision = tree.keys().revision();
+        return !tree.keys().endsInHole()
+                && tree.database().highestRevision() > revision
+                && anchors.get().between(revision, match).count() > 1;
     }
 
     private static Optional<KeyRecord> newest(Tree tree) throws IOException {
@@ -59,8 +72,8 @@ record Candidate(Tree tree, boolean matched, int unexplained, boolean lacksPut) 
     ///
     /// @param members the IDs of the members that wrote the logs, in hexadecimal
     boolean plausible(RaftLog log, Set<String> members) throws IOException {
-        if (!tree.keys().contiguous() || matched || !tree.referenced()) {
-            return tree.keys().contiguous() && matched;
+        if (!tree.keys().contiguous() || matched() || !tree.referenced()) {
+            return tree.keys().contiguous() && matched();
         }
         var listed = tree.records(BucketName.MEMBERS).keySet();
         if (unexplained > 0 && !listed.isEmpty() && Collections.disjoint(listed, members)) {

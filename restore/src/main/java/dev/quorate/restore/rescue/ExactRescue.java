@@ -41,7 +41,9 @@ record ExactRescue(Rescue rescue) {
             }
             if (result.isEmpty() && tree.keys().holes() == 0 && tree.readable(BucketName.STATE)) {
                 var candidate = Candidate.of(tree, rescue.log);
-                if (candidate.lacksPut() || !candidate.plausible(rescue.log, rescue.members)) {
+                if (candidate.lacksPut()
+                        || !candidate.plausible(rescue.log, rescue.members)
+                        || candidate.reusesRevisions(rescue::anchors)) {
                     continue;
                 }
                 if (deferred != null

@@ -25,18 +25,23 @@ record PartialRescue(Rescue rescue) {
 
     RescueResult run() throws IOException, InterruptedException {
         var plausible = new ArrayList<Tree>();
+        var reusing = new ArrayList<Tree>();
         for (var tree : rescue.trees) {
             boolean beforeRestore =
                     !tree.referenced()
                             && rescue.log.size() > 0
                             && tree.index() > rescue.log.lastIndex();
-            if (tree.keys().endsInHole()
+            var candidate = Candidate.of(tree, rescue.log);
+            if (candidate.reusesRevisions(rescue::anchors)) {
+                reusing.add(tree);
+            } else if (tree.keys().endsInHole()
                     ? tree.keys().contiguous() && !beforeRestore
-                    : Candidate.of(tree, rescue.log).plausible(rescue.log, rescue.members)) {
+                    : candidate.plausible(rescue.log, rescue.members)) {
                 plausible.add(tree);
             }
         }
-        var salvage = new Salvage(plausible, rescue.databases, rescue.log, rescue.arena);
+        boolean reused = reusing.stream().anyMatch(Tree::referenced);
+        var salvage = new Salvage(plausible, reusing, rescue);
         // Without compactions, the whole replay can be compared.
         Predicate<RaftLog.Entry> wanted =
                 entry ->
@@ -58,7 +63,7 @@ record PartialRescue(Rescue rescue) {
                 var check = replay.check();
                 check.compare(rescue.databases);
                 long compared = Math.min(rescue.highestRevision(), replay.revision());
-                salvage.anchors()
+                rescue.anchors()
                         .between(Math.max(base.revision(), compared), last)
                         .forEach(at ->
                                 check.compare(
@@ -69,8 +74,9 @@ record PartialRescue(Rescue rescue) {
                                 ? salvage.after(start, mismatch)
                                 : Optional.<Anchor>empty();
                 next = next.or(salvage::late).filter(later -> later.index() > start.index());
-                if (mismatch == Long.MAX_VALUE || next.isEmpty()) {
-                    return salvaged(salvage, base, replay, anchor.isPresent(), last);
+                // No replay agrees with both uses of a revision, and later anchors lose more keys.
+                if (reused || mismatch == Long.MAX_VALUE || next.isEmpty()) {
+                    return salvaged(salvage, base, replay, anchor.isPresent(), reused, last);
                 }
                 anchor = next;
             }
@@ -78,7 +84,12 @@ record PartialRescue(Rescue rescue) {
     }
 
     private RescueResult salvaged(
-            Salvage salvage, Salvage.Base base, Replay replay, boolean anchored, long last)
+            Salvage salvage,
+            Salvage.Base base,
+            Replay replay,
+            boolean anchored,
+            boolean reused,
+            long last)
             throws IOException, InterruptedException {
         var lost = new NameList();
         var doubtful = new NameList();
@@ -104,7 +115,9 @@ record PartialRescue(Rescue rescue) {
             throw Rescue.invalid(findings.getFirst());
         }
         var notes = new ArrayList<String>();
-        if (!anchored) {
+        if (reused) {
+            notes.add("Writes from before and after etcd reused revisions are mixed.");
+        } else if (!anchored) {
             notes.add("No log entry could be tied to a revision, so the revisions may be wrong.");
         } else if (replay.check().firstMismatch() < Long.MAX_VALUE) {
             notes.add(

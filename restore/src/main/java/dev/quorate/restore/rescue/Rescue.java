@@ -13,11 +13,14 @@ import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.restore.rescue.RescueResult.Doubtful;
 import dev.quorate.restore.rescue.RescueResult.Lost;
+import dev.quorate.restore.rescue.read.Damage;
 import dev.quorate.restore.rescue.read.DataDirectory;
 import dev.quorate.restore.rescue.read.Database;
 import dev.quorate.restore.rescue.read.RaftLog;
 import dev.quorate.restore.rescue.read.Request.Kind;
 import dev.quorate.restore.rescue.read.Tree;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -61,6 +64,7 @@ public final class Rescue {
     final List<Database> databases;
     final Set<String> members;
     private final boolean declaredCorrupt;
+    private @Nullable Anchors anchors;
 
     private Rescue(List<DataDirectory> directories, Options options, Path file, Arena arena) {
         this.options = options;
@@ -93,6 +97,22 @@ public final class Rescue {
         }
     }
 
+    /// Returns the damage in the files, and any that only their comparison with the log shows.
+    public static List<Damage> diagnose(DataDirectory directory) throws IOException {
+        var damage = new ArrayList<>(directory.damage());
+        var log = directory.log();
+        var tree = directory.trees().stream().filter(Tree::referenced).findFirst();
+        try (var arena = Arena.ofConfined()) {
+            Anchors.Source anchors = () -> new Anchors(log, directory.databases(), arena);
+            if (tree.isPresent() && Candidate.of(tree.get(), log).reusesRevisions(anchors)) {
+                var text = "The database has lost keys, and etcd has since reused their revisions.";
+                var path = directory.path().toString();
+                damage.add(new Damage(path, Damage.Kind.DATABASE_PAGES, text, List.of()));
+            }
+        }
+        return damage;
+    }
+
     static OperatorException invalid(Corruption finding) {
         return ErrorCode.NOTHING_RESCUED.error(
                 "the rescued data is not a valid database: " + finding.detail(),
@@ -105,6 +125,13 @@ public final class Rescue {
                 "cannot read a data directory: the disk has failed, or a file was truncated",
                 "stop etcd, copy the directory with ddrescue or cp, and use the copy",
                 FileBytes.truncated(fault));
+    }
+
+    Anchors anchors() throws IOException {
+        if (anchors == null) {
+            anchors = new Anchors(log, databases, arena);
+        }
+        return anchors;
     }
 
     long reach(long index) {

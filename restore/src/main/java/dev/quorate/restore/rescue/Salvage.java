@@ -14,7 +14,6 @@ import dev.quorate.backup.snapshot.bolt.TreeWriter;
 import dev.quorate.restore.rescue.Anchors.Anchor;
 import dev.quorate.restore.rescue.RescueResult.Range;
 import dev.quorate.restore.rescue.read.Bytes;
-import dev.quorate.restore.rescue.read.Database;
 import dev.quorate.restore.rescue.read.KeyRecord;
 import dev.quorate.restore.rescue.read.LongList;
 import dev.quorate.restore.rescue.read.RaftLog;
@@ -24,7 +23,6 @@ import dev.quorate.restore.rescue.read.Tree;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -65,13 +63,14 @@ final class Salvage {
     record Base(Contents contents, long revision, BitSet doubtful, Set<Long> guessed) {}
 
     /// @param plausible the trees that the log does not contradict
-    Salvage(List<Tree> plausible, List<Database> databases, RaftLog log, Arena arena)
-            throws IOException {
-        this.log = log;
-        this.anchors = new Anchors(log, databases, arena);
-        this.holeStarts = new LongList(arena);
-        this.holeEnds = new LongList(arena);
-        for (var tree : plausible.stream().sorted(Comparator.comparingLong(Tree::index)).toList()) {
+    /// @param reusing the trees whose `key` bucket is false; their other buckets are used
+    Salvage(List<Tree> plausible, List<Tree> reusing, Rescue rescue) throws IOException {
+        this.log = rescue.log;
+        this.anchors = rescue.anchors();
+        this.holeStarts = new LongList(rescue.arena);
+        this.holeEnds = new LongList(rescue.arena);
+        var all = Stream.concat(reusing.stream(), plausible.stream());
+        for (var tree : all.sorted(Comparator.comparingLong(Tree::index)).toList()) {
             sources.put(META, tree);
             for (var group :
                     List.of(
@@ -82,7 +81,7 @@ final class Salvage {
                     group.forEach(name -> sources.put(name, tree));
                 }
             }
-            if (!tree.keys().endsInHole()) {
+            if (!tree.keys().endsInHole() && plausible.contains(tree)) {
                 treeAnchors.add(new Anchor(tree.index() + 1, tree.keys().revision() + 1));
             }
         }
@@ -103,7 +102,7 @@ final class Salvage {
             compacted = REVISION_MAX - 1;
             findHoles();
         }
-        loose = new LoosePages(databases, this::overlapsHole);
+        loose = new LoosePages(rescue.databases, this::overlapsHole);
     }
 
     private void findHoles() throws IOException {
@@ -177,10 +176,6 @@ final class Salvage {
     /// Returns the last log entry that the users and roles include, or 0 if they are lost.
     long authIndex() {
         return sources.containsKey(AUTH) ? sources.get(AUTH).index() : 0;
-    }
-
-    Anchors anchors() {
-        return anchors;
     }
 
     /// Returns the records below an anchor, and placeholders.

@@ -39,6 +39,7 @@ public final class RescueService implements Closeable {
 
     private final AppContext app;
     private final List<DataDirectory> directories = new ArrayList<>();
+    private final List<Damage> findings = new ArrayList<>();
 
     /// The damage in all directories; none if etcd can read them.
     public record Diagnosis(List<Damage> damage) {}
@@ -79,6 +80,7 @@ public final class RescueService implements Closeable {
     private void add(DataDirectory directory) throws IOException {
         var others = List.copyOf(directories);
         directories.add(directory);
+        findings.addAll(Rescue.diagnose(directory));
         for (var other : others) {
             if (directory.foreignTo(other)) {
                 throw ErrorCode.USAGE.error(
@@ -94,7 +96,7 @@ public final class RescueService implements Closeable {
     }
 
     public Diagnosis diagnosis() {
-        return new Diagnosis(directories.stream().flatMap(each -> each.damage().stream()).toList());
+        return new Diagnosis(List.copyOf(findings));
     }
 
     /// Writes the file, which must not exist. Temporary files are kept next to it.
