@@ -845,6 +845,26 @@ class KubeRestoreIT {
 
     @Test
     @Tag("full")
+    void keepsTheFirstAddressIfTheSecondIsTaken() throws Exception {
+        var service =
+                "{apiVersion: v1, kind: Service, metadata: {name: %s}, spec: {ipFamilyPolicy:"
+                    + " RequireDualStack, clusterIP: %s, clusterIPs: [%<s, 'fd00:96::88'], ports:"
+                    + " [{port: 80}]}}";
+        create("pairs", service.formatted("old", "10.96.0.88"));
+        delete("-n", "pairs", "service/old");
+        plane.kubectl("delete", "ipaddress", "10.96.0.88", "fd00:96::88", "--ignore-not-found");
+        plane.apply(documents("pairs", service.formatted("new", "10.96.0.89")));
+
+        var restored = restore("service/old", "-n", "pairs", "--yes").expect(0);
+
+        assertThat(restored.err()).contains("gets a new second cluster IP");
+        assertThat(get("pairs", "service/old").at("/spec/clusterIP").asString())
+                .as("%s", restored)
+                .isEqualTo("10.96.0.88");
+    }
+
+    @Test
+    @Tag("full")
     void namesTheWebhookThatRejectsItsOwnServer() throws Exception {
         create(
                 "policy",

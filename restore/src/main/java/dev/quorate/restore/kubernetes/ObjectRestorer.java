@@ -325,7 +325,7 @@ public final class ObjectRestorer {
     private KubeClient.Response post(ObjectStep step, boolean dryRun) throws InterruptedException {
         // A built-in kind needs no conversion if the served version has all of the object's fields.
         var strict = step.changesVersion() && step.key.group().isEmpty();
-        var response = api.create(step.path(""), step.body, dryRun, strict);
+        var response = postOnce(step, dryRun, strict);
         // Kubelets and load balancers may depend on the old addresses, so those are tried first.
         for (int i = 0; step.is("services") && !response.ok() && i < ALLOCATIONS_MAX; i++) {
             var released = ObjectRules.release(step.body, response.message(), i);
@@ -337,12 +337,30 @@ public final class ObjectRestorer {
                     || step.warnings.stream().noneMatch(each -> each.startsWith(warning))) {
                 step.warnings.add(warning + response.message());
             }
-            response = api.create(step.path(""), step.body, dryRun, strict);
+            response = postOnce(step, dryRun, strict);
         }
         response.warnings().stream()
                 .filter(warning -> warning.startsWith("unknown field"))
                 .forEach(warning -> step.warnings.add("the server dropped " + warning));
         return response;
+    }
+
+    /// Does not request a pair of cluster IPs of which one is taken. The API server would refuse
+    /// the Service but might keep the other address allocated (`txnAllocClusterIPs` in Kubernetes).
+    private KubeClient.Response postOnce(ObjectStep step, boolean dryRun, boolean strict)
+            throws InterruptedException {
+        var addresses = step.body.at("/spec/clusterIPs");
+        if (!dryRun && step.is("services") && addresses.size() == 2) {
+            for (var address : addresses) {
+                var ip = address.asString();
+                if (api.get(KubeClient.path("networking.k8s.io/v1", "", "ipaddresses", ip)).ok()) {
+                    var error = "spec.clusterIPs: IP %s: already allocated".formatted(ip);
+                    return new KubeClient.Response(
+                            422, JSON.createObjectNode().put("message", error), List.of());
+                }
+            }
+        }
+        return api.create(step.path(""), step.body, dryRun, strict);
     }
 
     private void addOwners(ObjectStep step) throws InterruptedException {
