@@ -173,11 +173,6 @@ public class KubeadmRestoreIT {
         var processes = "pidof etcd kube-apiserver kubelet";
         var before = first.succeed(processes);
 
-        last.succeed("cp %1$s/etcd.yaml %1$s/etcd.yaml.bak".formatted(MANIFESTS));
-        var stray = run(LATEST);
-        last.succeed("rm %s/etcd.yaml.bak".formatted(MANIFESTS));
-        stray.expectRefusal(6, "etcd.yaml.bak on node h3", "Nothing was changed");
-
         // The running member keeps its own mount.
         last.succeed("mount -t tmpfs -o size=1m full /var/lib/etcd");
         var full = run(LATEST);
@@ -204,6 +199,18 @@ public class KubeadmRestoreIT {
         uncovered.expectRefusal(6, "no host in the spec runs member h3");
         unreachable.expectRefusal(15, "h3", "etcd still responds");
         renamed.expectRefusal(6, "member h3", "cannot inspect: third");
+
+        // This comes last, because the kubelet restarts a pod when either of its manifests is
+        // removed.
+        var member = last.succeed("pidof etcd");
+        last.succeed("cp %1$s/etcd.yaml %1$s/etcd.yaml.bak".formatted(MANIFESTS));
+        var stray = run(LATEST);
+        last.succeed("rm %s/etcd.yaml.bak".formatted(MANIFESTS));
+        stray.expectRefusal(6, "etcd.yaml.bak on node h3", "Nothing was changed");
+        await(
+                "etcd to restart",
+                () -> last.succeed("pidof etcd || true"),
+                pid -> !pid.isEmpty() && !pid.equals(member));
 
         assertThat(first.succeed(processes)).isEqualTo(before);
     }
