@@ -66,9 +66,11 @@ class SystemdRestoreIT {
         put(1, "good");
         run("backup now -c prod").expect(0);
         long discarded = put(1, "bad");
+        // etcdctl exits if its member has no leader. A real client resumes at its next revision.
+        var watch = etcd.etcdctl(node(3)) + "watch config --rev " + (discarded + 1);
         node(3).succeed(
-                        "systemd-run -u watcher -p Requires=%s %s watch config"
-                                .formatted(style.unit, etcd.etcdctl(node(3))));
+                        "systemd-run -u watcher -p Requires=%s sh -c 'until %s; do sleep 2; done'"
+                                .formatted(style.unit, watch));
 
         killAfter(LATEST, "Stopped etcd");
         node(2).kill();
