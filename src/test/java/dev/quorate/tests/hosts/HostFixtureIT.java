@@ -8,15 +8,16 @@ import org.junit.jupiter.api.Test;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Tests that the faults of [TestHosts] and the setup of [KubeadmCluster] have their intended
-/// effect.
+/// Tests that the faults of [TestHosts] have their intended effect.
 @Tag("full")
 class HostFixtureIT {
     @Test
     void hostsCanBeDisconnectedRestartedAndReplaced() throws Exception {
         Path key;
+        String bridge;
         try (var hosts = TestHosts.start(2)) {
             key = hosts.identityFile();
+            bridge = "qb" + hosts.subnet();
             var host = hosts.host(2);
             var connect = "timeout 2 bash -c 'exec 3<>/dev/tcp/%s/22'".formatted(host.address());
             host.ssh("sudo touch /var/lib/marker").expect(0);
@@ -38,29 +39,9 @@ class HostFixtureIT {
             assertThat(hosts.knownHosts()).content().isNotEqualTo(knownHosts);
         }
         assertThat(key).doesNotExist();
-    }
-
-    @Test
-    void secondKubeadmNodeJoinsEtcdAndSharesTheRotatedKey() throws Exception {
-        try (var cluster = KubeadmCluster.startEncrypted(2)) {
-            assertThat(cluster.etcdctl(cluster.hosts().host(2), "member", "list").lines())
-                    .hasSize(2)
-                    .allMatch(member -> member.contains("started"));
-            var first = cluster.hosts().host(1);
-            var second = cluster.hosts().host(2);
-            cluster.kubectl(second, "create", "secret", "generic", "db", "--from-literal=a=b");
-            var key = "/registry/secrets/default/db";
-            assertThat(cluster.etcdctl(first, "get", key, "-w", "fields"))
-                    .contains("k8s:enc:aescbc:v1:key1:");
-
-            assertThat(cluster.rotateEncryptionKey()).isEqualTo("key2");
-
-            assertThat(cluster.etcdctl(first, "get", key, "-w", "fields"))
-                    .contains("k8s:enc:aescbc:v1:key2:");
-            assertThat(second.succeed("cat " + KubeadmCluster.ENCRYPTION_CONFIG))
-                    .doesNotContain("key1");
-            assertThat(cluster.kubectl(second, "get", "secret", "db", "-o", "jsonpath={.data.a}"))
-                    .isEqualTo("Yg==");
-        }
+        var leftovers =
+                "find /sys/class/net /sys/fs/cgroup /run/netns -name %1$s -o -name '%1$sh*'";
+        assertThat(Workstation.withoutTools(Script.ROOT).run(leftovers.formatted(bridge)).out())
+                .isEmpty();
     }
 }

@@ -44,7 +44,7 @@ public final class PodCluster implements AutoCloseable {
     public static PodCluster start(Path directory) throws IOException, InterruptedException {
         var workstation = Workstation.in(directory);
         var etcd = EtcdTestBinaries.of(KubeadmCluster.ETCD_VERSION).directory();
-        var hosts = TestHosts.lease(new Script(SCRIPT, Map.of("ETCD_BIN", etcd.toString())), 1);
+        var hosts = TestHosts.sharedBy(new Script(SCRIPT, Map.of("ETCD_BIN", etcd.toString())), 1);
         var cluster = new PodCluster(hosts, workstation);
         try {
             Files.writeString(cluster.kubeconfig(), cluster.script.succeed("kubeconfig").out());

@@ -8,7 +8,9 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -23,22 +25,48 @@ public final class TestHosts implements AutoCloseable {
 
     private static final String SCRIPT = "src/test/hosts/hosts.sh";
 
-    private final Process lease;
-    private final String subnet;
+    /// The leases of closed instances. A test's daemon outlives its hosts, and would send to the
+    /// default route if the lease ended with them.
+    private static final Queue<Lease> IDLE = new ConcurrentLinkedQueue<>();
+
+    private final Lease lease;
+    private final boolean shared;
     private final Script script;
     private final int count;
+    private boolean closed;
 
-    private TestHosts(Process lease, String subnet, int count) {
+    /// The running `lease` command of a script, which holds a subnet until its input is closed.
+    private record Lease(Process process, String subnet) {
+        static Lease from(Script script) throws IOException {
+            var process = script.builder("lease").redirectError(Redirect.INHERIT).start();
+            var subnet = process.inputReader().readLine();
+            assertThat(subnet).as("the subnet that %s has leased", script.path()).isNotNull();
+            return new Lease(process, subnet);
+        }
+    }
+
+    private TestHosts(Lease lease, boolean shared, int count) {
         this.lease = lease;
-        this.subnet = subnet;
-        this.script = new Script(SCRIPT, Map.of("HOSTS_NET", subnet));
+        this.shared = shared;
+        this.script = new Script(SCRIPT, Map.of("HOSTS_NET", lease.subnet()));
         this.count = count;
+    }
+
+    /// Skips the test if this machine cannot run hosts.
+    static void assumeSupported() {
+        var check = new Script(SCRIPT, Map.of()).run(Path.of("/dev/null"), "check");
+        assumeTrue(check.exitCode() == 0, check.err().strip());
     }
 
     /// Starts the hosts `h1` to `hN` and waits for SSH. Skips the test if this machine cannot run
     /// hosts.
     public static TestHosts start(int count) throws IOException, InterruptedException {
-        var hosts = lease(new Script(SCRIPT, Map.of()), count);
+        assumeSupported();
+        var lease = IDLE.poll();
+        if (lease == null) {
+            lease = Lease.from(new Script(SCRIPT, Map.of()));
+        }
+        var hosts = new TestHosts(lease, false, count);
         try {
             hosts.script.succeed("up", Integer.toString(count));
             return hosts;
@@ -48,14 +76,10 @@ public final class TestHosts implements AutoCloseable {
         }
     }
 
-    /// Runs the `lease` command of a script, which holds a subnet until [#close].
-    static TestHosts lease(Script script, int count) throws IOException {
-        var check = new Script(SCRIPT, Map.of()).run(Path.of("/dev/null"), "check");
-        assumeTrue(check.exitCode() == 0, check.err().strip());
-        var lease = script.builder("lease").redirectError(Redirect.INHERIT).start();
-        var subnet = lease.inputReader().readLine();
-        assertThat(subnet).as("the subnet that %s has leased", script.path()).isNotNull();
-        return new TestHosts(lease, subnet, count);
+    /// Uses the hosts that another script starts and deletes, through its `lease` command.
+    static TestHosts sharedBy(Script script, int count) throws IOException {
+        assumeSupported();
+        return new TestHosts(Lease.from(script), true, count);
     }
 
     /// @param number from 1
@@ -95,20 +119,29 @@ public final class TestHosts implements AutoCloseable {
     }
 
     String subnet() {
-        return subnet;
+        return lease.subnet();
     }
 
     private String address(int last) {
-        return "10.213.%s.%d".formatted(subnet, last);
+        return "10.213.%s.%d".formatted(subnet(), last);
     }
 
     private Path directory() {
-        return Path.of("/var/lib/quorate-test-hosts", subnet);
+        return Path.of("/var/lib/quorate-test-hosts", subnet());
     }
 
     @Override
     public void close() throws IOException, InterruptedException {
-        lease.getOutputStream().close();
-        assertThat(lease.waitFor()).as("the exit code of hosts.sh down").isZero();
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (shared) {
+            lease.process().getOutputStream().close();
+            assertThat(lease.process().waitFor()).as("the exit code of the lease").isZero();
+        } else {
+            script.succeed("down");
+            IDLE.add(lease);
+        }
     }
 }
