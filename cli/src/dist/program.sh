@@ -1,4 +1,5 @@
 # Lays out the program for the packages and the image. The caller sets root to the checkout.
+# shellcheck shell=bash disable=SC2034,SC2154 # The caller shares these variables.
 
 case $(uname -m) in
     x86_64) architecture=amd64 ;;

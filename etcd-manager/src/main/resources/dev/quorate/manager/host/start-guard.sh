@@ -94,6 +94,7 @@ esac
 # /proc/PID/stat: the name in parentheses may contain anything; field 22 is the 20th after it.
 start_time() {
     IFS= read -r stat <"/proc/$$/stat"
+    # shellcheck disable=SC2086 # One argument per field.
     set -- ${stat##*) }
     printf '%s\n' "${20}"
 }

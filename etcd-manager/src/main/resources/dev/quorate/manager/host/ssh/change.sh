@@ -1,4 +1,5 @@
 # The functions that change a server. Each can be interrupted at any point and run again.
+# shellcheck disable=SC2154 # common.sh sets the variables.
 
 durable() {
     sync "$@" 2>/dev/null || sync
@@ -40,11 +41,11 @@ fence() {
 }
 
 create_user() {
-    getent passwd $user >/dev/null ||
-        useradd --system --user-group --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin $user
+    getent passwd "$user" >/dev/null ||
+        useradd --system --user-group --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin "$user"
     [ -d "$state/guard" ] || { mkdir "$state/guard" && durable "$state"; }
-    chown -h $user: "$state/guard"
-    [ -e "$state/guard/lock" ] || put "$state/guard/lock" 0600 $user ''
+    chown -h "$user:" "$state/guard"
+    [ -e "$state/guard/lock" ] || put "$state/guard/lock" 0600 "$user" ''
 }
 
 # Takes the lock that the start guard and etcd hold.
@@ -59,10 +60,10 @@ lock_data() {
 # Gives the data directory to etcd's user, unless it has files that may belong to something else.
 own_data() {
     directory "$data"
-    if [ "$(stat -L -c %U "$data")" != $user ]; then
+    if [ "$(stat -L -c %U "$data")" != "$user" ]; then
         foreign=$(find "$data/" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name 'quarantine-*' -print -quit)
         [ -z "$foreign" ] || fail HOST_OCCUPIED "$data belongs to another user and contains $foreign"
-        chown $user: "$data"
+        chown "$user:" "$data"
     fi
     chmod 0700 "$data"
     durable "$data"
@@ -78,7 +79,7 @@ write_record() {
         own_data
     fi
     [ "$(read_file "$record" 2>/dev/null | base64 -w 0)" = "$2" ] || fail HOST_OCCUPIED "the record has just changed"
-    put "$record" 0600 $user "$1"
+    put "$record" 0600 "$user" "$1"
 }
 
 # receive DIRECTORY CHECKSUMS RUNNER. Unpacks standard input into $incoming. RUNNER is as_etcd, or env for root. Other
@@ -157,7 +158,7 @@ key_pair() {
     generation=$(printf %s "$*" | sha256sum | cut -c 1-16)
     directory "$pair/$generation"
     for _ in 1 2 3; do
-        [ "$(cat "$pair/$generation/$1" 2>/dev/null && echo .)" = "$2." ] || put "$pair/$generation/$1" 0600 $user "$2"
+        [ "$(cat "$pair/$generation/$1" 2>/dev/null && echo .)" = "$2." ] || put "$pair/$generation/$1" 0600 "$user" "$2"
         shift 2
     done
     if [ "$(readlink "$pair/current")" != "$generation" ]; then

@@ -1,5 +1,6 @@
 # The start of every script that SshHost runs. The arguments are CLUSTER CLUSTER_UID EPOCH DATA_DIR, then the name of
 # a function and its arguments. The paths must agree with ServerLayout.java.
+# shellcheck disable=SC2034 # read.sh and change.sh use the variables.
 set -eu
 umask 077
 # etcd's user may have no access to the home directory of the login.
@@ -44,6 +45,7 @@ read_file() {
 
 # Prints the PID of an etcd that uses the directory $1, however it was started.
 etcd_on() {
+    # shellcheck disable=SC2013 # These paths have no spaces.
     for comm in $(grep -lsx etcd /proc/[0-9]*/comm); do
         proc=${comm%/comm}
         for file in "$proc"/fd/*; do

@@ -31,6 +31,7 @@ running() {
 # processes COMPONENT FLAG. Ordinary pods may run the same programs, but not in the node's network namespace with
 # this flag. The kernel shortens a process name to 15 characters.
 processes() {
+    # shellcheck disable=SC2013 # These paths have no spaces.
     for comm in $(grep -lsx "$(printf %.15s "$1")" /proc/[0-9]*/comm); do
         proc=${comm%/comm}
         if [ "$proc/ns/net" -ef /proc/1/ns/net ] && grep -qszF -e "$2" "$proc/cmdline"; then
@@ -67,10 +68,11 @@ end_processes() {
     shift
     while pids=$("$@") && [ -n "$pids" ]; do
         waited=$(($(date +%s) - begun))
-        [ $waited -lt 60 ] || fail "process $(echo $pids) does not exit"
+        [ $waited -lt 60 ] || fail "process $(printf %s "$pids" | tr '\n' ' ') does not exit"
         [ $waited -lt 30 ] || signal=KILL
-        kill -s $signal $pids 2>/dev/null || true
-        [ $signal = KILL ] || signal=0
+        # shellcheck disable=SC2086 # One argument per process.
+        kill -s "$signal" $pids 2>/dev/null || true
+        [ "$signal" = KILL ] || signal=0
         sleep 0.2
     done
 }
@@ -161,6 +163,7 @@ pack() {
 
 pack_standard_files() {
     kubelet=/var/lib/kubelet
+    # shellcheck disable=SC2046 # One argument per file.
     pack_files $(find -L /etc/kubernetes/pki -type f ! -name '.quorate-*' ! -name '* *' 2>/dev/null) /etc/kubernetes/*.conf \
         "$manifests"/* "$stopped"/* $kubelet/*.yaml $kubelet/kubeadm-flags.env $kubelet/pki/kubelet.* \
         $kubelet/pki/*-current.pem /etc/default/kubelet /etc/sysconfig/kubelet \

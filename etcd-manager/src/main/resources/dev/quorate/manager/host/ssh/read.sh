@@ -1,6 +1,8 @@
 # The functions that change nothing on a server.
+# shellcheck disable=SC2154 # common.sh sets the variables.
 
 # Prints KEY=VALUE lines for ServerFacts.java. The process comes first, because a start changes the record and the data.
+# shellcheck disable=SC2010 # grep reads the error message of ls.
 inspect() {
     properties=$(systemctl show -p MainPID,SubState,NRestarts,ExecMainStartTimestampMonotonic,DropInPaths "$unit")
     printf '%s\n' "$properties"

@@ -1,4 +1,5 @@
 # The functions for a node on which a systemd unit runs etcd. They follow node.sh, whose ETCD is the unit's name.
+# shellcheck disable=SC2154 # node.sh sets the variables.
 
 # block UNIT. Prints the drop-in that keeps the unit from starting. It is in /etc, so that it outlasts a reboot.
 block() {
