@@ -12,12 +12,14 @@ trap 'rm -rf "$work"' EXIT
 
 install -D -t "$work/fs/usr/local/bin" "$@"
 install -d -m 1777 "$work/fs/tmp"
-for file in /lib*/ld-linux*.so.* $(ldd "$@" 2>/dev/null | awk '$2 == "=>" { print $3 }'); do
+# ldd omits the loader of a Go program that needs no library.
+shopt -s nullglob
+for file in /lib*/ld-linux*.so.* $(ldd "$@" 2>/dev/null | grep -F '(0x' | grep -o '/[^ ]*'); do
     install -D "$file" "$work/fs$file"
 done
 tar -C "$work/fs" -cf "$work/layer.tar" .
 cat >"$work/config.json" <<JSON
-{"architecture": "$(dpkg --print-architecture)", "os": "linux",
+{"architecture": "$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')", "os": "linux",
  "config": {"Env": ["PATH=/usr/local/bin"], "Cmd": $command},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum <"$work/layer.tar" | cut -c-64)"]}}
 JSON

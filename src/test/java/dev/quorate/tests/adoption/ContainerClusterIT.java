@@ -15,9 +15,11 @@ import dev.quorate.tests.hosts.DockerEngine;
 import io.etcd.jetcd.launcher.Etcd;
 import io.etcd.jetcd.launcher.EtcdContainer;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.testcontainers.containers.Network;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,6 +34,8 @@ import java.util.stream.Collectors;
 
 /// Protects a cluster of jetcd's etcd containers. Its members advertise `0.0.0.0:2379`, so only the
 /// published ports are reachable.
+@Tag("journey")
+@Tag("smoke")
 class ContainerClusterIT {
     private static final EtcdTestBinaries ETCD = EtcdTestBinaries.of("3.6.16");
     private static final Duration DEADLINE = Duration.ofMinutes(2);
@@ -42,11 +46,13 @@ class ContainerClusterIT {
 
     @Test
     void archivesThroughTheLossOfAMember() throws Exception {
-        try (var docker = DockerEngine.start();
+        try (var docker = DockerEngine.open();
+                var network = Network.newNetwork();
                 var cluster =
                         Etcd.builder()
                                 .withNodes(3)
-                                .withImage(docker.etcdImage(ETCD))
+                                .withNetwork(network)
+                                .withImage(docker.etcdImage(ETCD, directory))
                                 .withMountedDataDirectory(false)
                                 .build()) {
             cluster.start();

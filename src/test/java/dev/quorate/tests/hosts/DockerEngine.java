@@ -12,45 +12,99 @@ import org.testcontainers.dockerclient.TransportConfig;
 
 import java.io.IOException;
 import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Stream;
 
-/// A private Docker engine for Testcontainers. It runs on a test host, so it cannot pull images or
-/// change this machine's network, and its containers are deleted with the host.
+/// The Docker engine for Testcontainers. The default tier uses the user's own engine. The other
+/// tiers start a private engine on a test host, which cannot change this machine's network. No
+/// image is pulled.
 ///
-/// Testcontainers selects its engine once, so a JVM can start only one. When the JVM exits, its
-/// cleanup hook prints a harmless "Broken pipe", because the engine is already gone.
+/// Testcontainers selects its engine once, so a JVM can use only one. When the JVM exits, its
+/// cleanup hook prints a harmless "Broken pipe" if a private engine is already gone.
 public final class DockerEngine implements AutoCloseable {
     private static final String SOCKET = "docker.sock";
 
-    private static volatile @Nullable TestHost current;
+    private static volatile @Nullable Location selected;
 
-    private final TestHosts hosts;
+    private final @Nullable TestHosts hosts;
+    private final List<String> images = new ArrayList<>();
 
-    private DockerEngine(TestHosts hosts) {
+    /// @param address where the engine publishes ports
+    private record Location(Path socket, String address) {
+        URI uri() {
+            return URI.create("unix://" + socket);
+        }
+    }
+
+    private DockerEngine(@Nullable TestHosts hosts) {
         this.hosts = hosts;
     }
 
-    /// Installs Debian's Docker on a new host and starts it. Skips the test if this machine cannot
-    /// run hosts.
-    public static DockerEngine start() throws IOException, InterruptedException {
-        assumeTrue(
-                System.getenv("DOCKER_HOST") == null,
-                "DOCKER_HOST would override the test's own Docker engine");
+    /// Returns the engine of the running tier, or skips the test if there is none.
+    public static DockerEngine open() throws IOException, InterruptedException {
         assertThat(System.getenv("TESTCONTAINERS_RYUK_DISABLED"))
                 .as("TESTCONTAINERS_RYUK_DISABLED, which src/test/pom.xml sets")
                 .isEqualTo("true");
-        assertThat(current).as("an earlier engine of this JVM").isNull();
+        assertThat(selected).as("an earlier engine of this JVM").isNull();
+        if (System.getProperty("tests.tier", "default").equals("default")) {
+            return connectToUsersEngine();
+        }
+        return startPrivateEngine();
+    }
+
+    private static DockerEngine connectToUsersEngine() {
+        var missing = "no Docker engine responds to this user: start Docker, or set DOCKER_HOST";
+        if (System.getenv("DOCKER_HOST") == null) {
+            // Testcontainers' own search would write its result to ~/.testcontainers.properties.
+            var socket = usualSockets().filter(DockerEngine::acceptsConnections).findFirst();
+            assumeTrue(socket.isPresent(), missing);
+            var address = System.getenv().getOrDefault("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1");
+            selected = new Location(socket.orElseThrow(), address);
+        }
+        assumeTrue(DockerClientFactory.instance().isDockerAvailable(), missing);
+        return new DockerEngine(null);
+    }
+
+    /// Returns the sockets of the system's engine, rootless Docker and Docker Desktop.
+    private static Stream<Path> usualSockets() {
+        var home = System.getProperty("user.home");
+        return Stream.of(
+                        "/var/run",
+                        System.getenv().getOrDefault("XDG_RUNTIME_DIR", "/run"),
+                        home + "/.docker/run",
+                        home + "/.docker/desktop")
+                .map(directory -> Path.of(directory, SOCKET));
+    }
+
+    private static boolean acceptsConnections(Path socket) {
+        try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+            return true;
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    private static DockerEngine startPrivateEngine() throws IOException, InterruptedException {
+        assumeTrue(
+                System.getenv("DOCKER_HOST") == null,
+                "DOCKER_HOST would override the test's own Docker engine");
         var hosts = TestHosts.start(1);
         try {
             var host = hosts.host(1);
             install(host);
-            current = host;
+            var location = new Location(host.varLib(SOCKET), host.address());
+            selected = location;
             assertThat(DockerClientFactory.instance().getTransportConfig().getDockerHost())
                     .as("the engine that Testcontainers has selected")
-                    .isEqualTo(socket());
+                    .isEqualTo(location.uri());
             return new DockerEngine(hosts);
         } catch (RuntimeException | Error e) {
             hosts.close();
@@ -75,10 +129,11 @@ public final class DockerEngine implements AutoCloseable {
                 .succeed("--name=" + name, file.toString());
     }
 
-    /// Builds and loads an image with etcd, and returns its name.
-    public String etcdImage(EtcdTestBinaries binaries) throws IOException, InterruptedException {
-        var name = "localhost/etcd:" + binaries.version();
-        var archive = hosts.host(1).varLib("image.tar");
+    /// Builds and loads an image with etcd, and returns its name. [#close] removes it.
+    public String etcdImage(EtcdTestBinaries binaries, Path scratch)
+            throws IOException, InterruptedException {
+        var name = "localhost/quorate-test-etcd:" + UUID.randomUUID();
+        var archive = scratch.resolve("image.tar");
         var build =
                 new Script("src/test/hosts/image.sh", Map.of())
                         .builder(name, "[\"etcd\"]", binaries.etcd().toString());
@@ -88,38 +143,41 @@ public final class DockerEngine implements AutoCloseable {
         try (var in = Files.newInputStream(archive)) {
             DockerClientFactory.instance().client().loadImageCmd(in).exec();
         }
+        images.add(name);
         return name;
-    }
-
-    private static URI socket() {
-        return URI.create("unix://" + Objects.requireNonNull(current).varLib(SOCKET));
     }
 
     @Override
     public void close() throws IOException, InterruptedException {
-        hosts.close();
+        try (var _ = hosts) {
+            for (var image : images) {
+                DockerClientFactory.instance().client().removeImageCmd(image).exec();
+            }
+        }
     }
 
     /// Directs Testcontainers to this engine. It is registered in `META-INF/services`.
     public static final class Strategy extends DockerClientProviderStrategy {
         @Override
         public String getDescription() {
-            return "the Docker engine on a test host";
+            return "the Docker engine at " + selected;
         }
 
         @Override
         public TransportConfig getTransportConfig() {
-            return TransportConfig.builder().dockerHost(socket()).build();
+            return TransportConfig.builder()
+                    .dockerHost(Objects.requireNonNull(selected).uri())
+                    .build();
         }
 
         @Override
         public synchronized String getDockerHostIpAddress() {
-            return Objects.requireNonNull(current).address();
+            return Objects.requireNonNull(selected).address();
         }
 
         @Override
         protected boolean isApplicable() {
-            return current != null;
+            return selected != null;
         }
 
         @Override

@@ -17,6 +17,7 @@ import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import java.util.regex.Pattern;
 
 /// Protects a kubeadm cluster as the guide describes, on a node that has no Java, no etcd tools and
 /// no access to the internet.
+@Tag("smoke")
 class KubeadmIT {
     private static final String KEYS =
             "export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s; "

@@ -6,10 +6,12 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The ordinary life of a cluster on servers.
+@Tag("smoke")
 class ServerLifecycleIT {
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();
 
