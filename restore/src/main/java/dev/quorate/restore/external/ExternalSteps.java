@@ -96,9 +96,10 @@ public final class ExternalSteps {
                         .formatted(cluster.name(), cluster.state().specFile()));
     }
 
-    /// Refuses data that the members' etcd cannot run. Their owner chooses the version.
+    /// Refuses data that the members' etcd cannot run. Their owner chooses the version. All patch
+    /// releases of a minor version have the same data format, so any of them may prepare the data.
     public void requireVersion(EtcdVersion needed, EtcdVersion running) {
-        if (!needed.equals(running.runnable())) {
+        if (!needed.line().equals(running.line())) {
             throw ErrorCode.UNSUPPORTED_VERSION.error(
                     "cannot restore a backup of etcd %s: the members run etcd %s"
                             .formatted(needed, running),

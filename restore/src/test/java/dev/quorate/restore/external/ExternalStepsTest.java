@@ -1,6 +1,7 @@
 package dev.quorate.restore.external;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Deadline;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,10 +60,25 @@ class ExternalStepsTest {
         cluster.close();
     }
 
+    /// The last case is the copy of a member's binaries, of a release that Quorate does not
+    /// install.
+    @ParameterizedTest
+    @CsvSource({
+        "3.6.16, 3.6.16",
+        "3.6.16, 3.6.14",
+        "3.6.4, 3.6.14",
+        "3.5.16, 3.5.4",
+        "3.5.4, 3.5.4"
+    })
+    void acceptsAnyPatchReleaseOfTheMembersMinorVersion(String installed, String running) {
+        assertThatCode(() ->
+                        steps.requireVersion(
+                                EtcdVersion.parse(installed), EtcdVersion.parse(running)))
+                .doesNotThrowAnyException();
+    }
+
     @Test
     void refusesABackupThatNeedsAnotherEtcd() {
-        steps.requireVersion(EtcdVersion.DEFAULT, EtcdVersion.DEFAULT);
-
         assertThatThrownBy(() ->
                         steps.requireVersion(EtcdVersion.DEFAULT, EtcdVersion.parse("3.4.23")))
                 .hasMessageContaining("the members run etcd 3.4.23");

@@ -193,7 +193,16 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
                         .findFirst();
         var version =
                 cluster.spec().managed().map(ManagedSpec::version).orElse(EtcdVersion.DEFAULT);
-        return app.binaries(reported.map(EtcdVersion::runnable).orElse(version), progress);
+        var wanted = reported.map(EtcdVersion::runnable).orElse(version);
+        if (cluster.isExternal()) {
+            // Any patch release will do. A copy from a member will not, because etcdctl runs with
+            // the user's access to the keys.
+            var installed = app.releases().findMinor(wanted);
+            if (installed.isPresent()) {
+                return installed.get();
+            }
+        }
+        return app.binaries(wanted, progress);
     }
 
     /// Returns the directory of the etcdctl that matches the cluster's version, and installs it if

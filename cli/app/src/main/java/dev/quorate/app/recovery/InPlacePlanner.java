@@ -203,6 +203,7 @@ public final class InPlacePlanner implements Closeable {
 
     private InPlacePlan resumption(TargetReport report) throws IOException, InterruptedException {
         var record = cluster.record();
+        requireBinaries(cluster.version());
         var last = record.inPlace().orElseThrow();
         var next = ReplacementPlanner.next(record.restore(), report, cluster.hasSnapshot());
         var installs = next.compareTo(Phase.SWAP) <= 0;
@@ -277,6 +278,7 @@ public final class InPlacePlanner implements Closeable {
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version));
+        requireBinaries(version);
         // The age of a snapshot file's data is unknown. An undo returns to the start of the last
         // restore.
         var point = restore.point();
@@ -332,6 +334,12 @@ public final class InPlacePlanner implements Closeable {
                 notes,
                 Optional.of(source.preview()).filter(_ -> choice.selected().isEmpty()),
                 Optional.of(new Work(order, source, choice.from())));
+    }
+
+    /// Finds or installs the etcd that prepares the data, so that a dry run fails if the restore
+    /// would.
+    private void requireBinaries(EtcdVersion version) throws IOException, InterruptedException {
+        var _ = cluster.binaries(version);
     }
 
     /// Returns the highest revision that this manager has archived or backed up, or 0.
