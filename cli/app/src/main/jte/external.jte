@@ -7,15 +7,7 @@
 
 Quorate does not repair the members of this cluster. It follows membership changes and continues its backups while the cluster has quorum.
 
-@if(owner.installation() == KUBEADM)
-Read etcd's log on the failed node. If the member's data is lost, remove the member with `etcdctl member remove`, run `kubeadm reset` on that node, and join it again with `kubeadm join --control-plane`. Never start the first control plane node with an empty data directory: it may create a cluster of its own.
-@elseif(owner.rancher())
-Read the log on the failed node. If the member's data is lost, delete its Node object, which removes the member, and join the server again.
-@elseif(owner.installation() == KUBESPRAY)
-Read the log on the failed node. If the member's data is lost, run Kubespray's `recover-control-plane.yml`.
-@else
-Read the log on the failed node. If the member's data is lost, use `etcdctl member remove` and `etcdctl member add`, then start it with an empty data directory and `--initial-cluster-state=existing`.
-@endif
+Read etcd's log on the failed node:
 
 ```sh
 @if(owner.installation() == KUBEADM)
@@ -24,6 +16,8 @@ tail -n 50 /var/log/pods/kube-system_etcd-*/etcd/*.log
 journalctl -u ${owner.unit()} -n 50
 @endif
 ```
+
+@template.replaceMember(name, owner)
 
 @template.dataDeleted(book)
 

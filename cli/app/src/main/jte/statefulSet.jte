@@ -36,17 +36,17 @@ add_container() {
 }
 ```
 
-1. Remove the member, and add a learner with the same peer URL. etcd refuses a removal that would lose quorum. Do not continue after an error:
-
-```sh
-member remove "$(member_id)" && member add "$POD" --learner --peer-urls "$PEER"
-```
-
-2. Stop etcd in this pod, by giving it an invalid image. The StatefulSet does not undo that:
+1. Check that the other members have quorum. Then stop etcd in the failed pod, even if it keeps crashing: once its member is removed, a pod without data can start an empty cluster of its own. An invalid image stops it, and the StatefulSet does not undo that:
 
 ```sh
 ${kubectl} patch pod "$POD" --type json -p '[{"op":"replace","path":"/spec/containers/0/image","value":"STOPPED"}]'
 ${kubectl} wait pod "$POD" --timeout 6m --for 'jsonpath={.status.containerStatuses[0].state.waiting.reason}=InvalidImageName'
+```
+
+2. Remove the member, and add a learner with the same peer URL. etcd refuses a removal that would lose quorum. Do not continue after an error:
+
+```sh
+member remove "$(member_id)" && member add "$POD" --learner --peer-urls "$PEER"
 ```
 
 3. Move the old data into a directory `before-repair-*` on its volume:

@@ -1,0 +1,77 @@
+@import static dev.quorate.manager.spec.ExternalSpec.Installation.*
+@param String name
+@param OwnerProcedure owner
+If the member's data is lost or corrupt, and the other members have quorum, replace the member. Run the commands as root.
+
+**Stop etcd on the failed node first,** even if it keeps crashing. Once its member is removed, a node without data can start an empty cluster of its own, and the writes that it accepts are lost. If the node is unreachable, power it off, and reinstall it before it returns:
+
+```sh
+@if(owner.installation() == KUBEADM)
+mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/manifests/kube-apiserver.yaml /etc/kubernetes/
+while pidof etcd kube-apiserver >/dev/null; do sleep 1; done
+@else
+systemctl disable --now ${owner.unit()}
+@endif
+@if(owner.installation() == RKE2)
+rke2-killall.sh  # etcd's pod outlives the unit
+@endif
+```
+
+@if(owner.rancher())
+On a healthy server, delete the Node object, which removes the member:
+
+```sh
+kubectl delete node FAILED_NODE
+```
+
+On the failed node, set `server` to the URL of a healthy server and `token` to the cluster's token, and remove `cluster-init`. Then quarantine the old data, and join again:
+
+```sh
+DB=/var/lib/rancher/${owner.installation().label()}/server/db
+{ [ ! -e "$DB" ] || mv -T "$DB" "$DB.before-$(date +%s)"; } && systemctl enable --now ${owner.unit()}
+```
+@elseif(owner.installation() == KUBESPRAY)
+Then run Kubespray's `recover-control-plane.yml`, with the failed node in the group `broken_etcd`, and a healthy node first in the group `etcd`.
+@else
+On the manager, find the ID of the failed member, and remove it:
+
+```sh
+quorate etcdctl -c ${name} -- member list
+quorate etcdctl -c ${name} -- member remove MEMBER_ID
+```
+
+@if(owner.installation() == KUBEADM)
+On the failed node, quarantine the old data and reset the node. The reset deletes `/etc/kubernetes/pki`, so first copy any files that you have added there:
+
+```sh
+OLD=${owner.dataDir()}.before-$(date +%s)
+mkdir -p -m 700 ${owner.dataDir()} "$OLD" && find ${owner.dataDir()} -mindepth 1 -maxdepth 1 -exec mv -t "$OLD" {} + && kubeadm reset
+```
+
+On a healthy control plane node, delete the Node object and print a `kubeadm join` command. Then run the printed command on the failed node:
+
+```sh
+kubectl --kubeconfig /etc/kubernetes/admin.conf delete node FAILED_NODE
+kubeadm token create --print-join-command --certificate-key "$(kubeadm init phase upload-certs --upload-certs | tail -n 1)"
+```
+@else
+Add a learner with the same name and peer URL:
+
+```sh
+quorate etcdctl -c ${name} -- member add MEMBER_NAME --learner --peer-urls=PEER_URL
+```
+
+On the failed node, put the printed settings into etcd's configuration, including the initial cluster state `existing`. Then quarantine the old data, and start etcd. Change `OLD` if the `--data-dir` differs, and also move a separate `--wal-dir`:
+
+```sh
+OLD=${owner.dataDir()}/member
+{ [ ! -e "$OLD" ] || mv -T "$OLD" "$OLD.before-$(date +%s)"; } && systemctl enable --now ${owner.unit()}
+```
+
+On the manager, promote the learner with its new ID. etcd refuses until the learner has caught up:
+
+```sh
+quorate etcdctl -c ${name} -- member promote LEARNER_ID
+```
+@endif
+@endif

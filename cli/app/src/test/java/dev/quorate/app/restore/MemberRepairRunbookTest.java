@@ -1,0 +1,95 @@
+package dev.quorate.app.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.StatefulSetSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Tests the runbook's repair of one member of an adopted cluster.
+class MemberRepairRunbookTest {
+    /// Only the leader's heartbeats keep an emptied first kubeadm node from serving an empty
+    /// cluster, and they end when its member is removed.
+    @ParameterizedTest
+    @EnumSource
+    void stopsEtcdBeforeItRemovesTheMember(Installation installation) {
+        var stop =
+                switch (installation) {
+                    case KUBEADM -> "mv /etc/kubernetes/manifests/etcd.yaml";
+                    case STATEFULSET -> "InvalidImageName";
+                    case K3S -> "systemctl disable --now k3s";
+                    case RKE2 -> "systemctl disable --now rke2-server\nrke2-killall.sh";
+                    case KUBESPRAY, DEBIAN, SYSTEMD, OTHER -> "systemctl disable --now etcd";
+                };
+        var removal =
+                switch (installation) {
+                    case K3S, RKE2 -> "Node object";
+                    case KUBESPRAY -> "recover-control-plane.yml";
+                    case KUBEADM, STATEFULSET, DEBIAN, SYSTEMD, OTHER -> "member remove";
+                };
+
+        var runbook = runbook(installation);
+
+        assertThat(runbook).contains(removal);
+        assertThat(runbook.substring(0, runbook.indexOf(removal))).contains(stop);
+    }
+
+    private static String runbook(Installation installation) {
+        var statefulSet = Optional.<StatefulSetSpec>empty();
+        if (installation == Installation.STATEFULSET) {
+            statefulSet =
+                    Optional.of(
+                            new StatefulSetSpec(
+                                    "shop",
+                                    "etcd",
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Optional.empty()));
+        }
+        var external =
+                new ExternalSpec(
+                        List.of(URI.create("http://192.0.2.1:2379")),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        installation,
+                        List.of(),
+                        statefulSet,
+                        Optional.empty());
+        var noBackups =
+                new RunbookFacts.Backups(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
+        var facts =
+                new RunbookFacts(
+                        new AdoptedSpec("prod", external, SpecReader.defaults().policies()),
+                        List.of(),
+                        KnownMembers.NONE,
+                        Path.of("/var/lib/quorate"),
+                        Optional.empty(),
+                        List.of(),
+                        "SHA256:key",
+                        noBackups,
+                        "0.1.0",
+                        Instant.EPOCH);
+        return String.join("\n", Runbook.lines(facts));
+    }
+}
