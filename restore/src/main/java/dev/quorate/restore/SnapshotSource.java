@@ -37,6 +37,7 @@ public final class SnapshotSource implements DataSource, Closeable {
     private Path file;
 
     private boolean kept = true;
+    private boolean verificationBegun;
     private Optional<RebuildResult> rebuilt = Optional.empty();
     private Optional<RestoreVerification> verification = Optional.empty();
 
@@ -117,6 +118,7 @@ public final class SnapshotSource implements DataSource, Closeable {
 
     @Override
     public void verify() throws IOException, InterruptedException {
+        verificationBegun = true;
         var report = rebuilt.isPresent() ? rebuilt.get().report() : read();
         var expected =
                 new RebuildResult(
@@ -129,6 +131,11 @@ public final class SnapshotSource implements DataSource, Closeable {
                         List.of());
         // The target has already confirmed that every member is of the new incarnation.
         verification = Optional.of(new RestoreVerifier("", expected).verify(cluster));
+    }
+
+    /// Returns whether [#verify] has found a difference, or could not compare the members.
+    public boolean verificationFailed() {
+        return verificationBegun && verification.isEmpty();
     }
 
     /// Returns the result of [#verify], or empty if it has not run.

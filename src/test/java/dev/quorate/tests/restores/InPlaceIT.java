@@ -3,6 +3,9 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+
+import dev.quorate.Failure;
 import dev.quorate.app.status.DataComparison;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.plan.model.PlanStep;
@@ -209,6 +212,27 @@ class InPlaceIT {
         daemon.kill();
         corruptNewest("log", "");
         assertThat(savesState(restore)).as("corrupt segment").isTrue();
+    }
+
+    @Test
+    void undoesARestoreThatFailsVerification() throws Exception {
+        var cluster = quorate.create("dev", 1, VERSION);
+        var first = cluster.endpoints().getFirst();
+        var restore = restoreOfSnapshotFile(cluster);
+        put(cluster, first, "config", "kept");
+        var otherData = quorate.stateRoot().resolve("other.db");
+        quorate.succeed(words("backup now -c dev"));
+        quorate.succeed(words("restore run -c dev --latest --to-file " + otherData));
+        killAfter(cluster, restore, "StartMember", "dev-2");
+        // The member already has its data, so only the comparison reads this file.
+        Files.move(otherData, state().snapshot(state().record().incarnation()), REPLACE_EXISTING);
+
+        var failed = quorate.run(words(restore)).expect(Failure.MISMATCH.exitCode());
+
+        assertThat(failed.err())
+                .contains("serve unverified data", "next:  quorate restore undo -c dev");
+        quorate.succeed(words("restore undo -c dev --confirm dev"));
+        assertThat(get(cluster, first, "config")).isEqualTo("kept");
     }
 
     private boolean savesState(String restore) {

@@ -8,12 +8,10 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.InPlacePlanner.Work;
-import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.Phase;
@@ -34,8 +32,6 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Carries out a confirmed [InPlacePlan], and backs up the states before and after it.
 record InPlaceRun(InPlaceCluster cluster) {
@@ -79,9 +75,13 @@ record InPlaceRun(InPlaceCluster cluster) {
                 stopped = true;
                 return complete(replacement, source);
             } catch (OperatorException failed) {
-                throw stopped && failed.code() != ErrorCode.QUORUM_LOST
-                        ? unfinished(failed)
-                        : cluster.withWrittenFiles(failed);
+                if (source.verificationFailed()) {
+                    throw InPlaceErrors.unverified(failed, handle.record());
+                }
+                if (stopped && failed.code() != ErrorCode.QUORUM_LOST) {
+                    throw InPlaceErrors.unfinished(failed, handle.record());
+                }
+                throw cluster.withWrittenFiles(failed);
             }
         }
     }
@@ -300,27 +300,5 @@ record InPlaceRun(InPlaceCluster cluster) {
                                                     Errors.toOperatorException(failed).problem())));
             return Optional.empty();
         }
-    }
-
-    /// Keeps the advice that shows the cause. The rest is for a new cluster, which can be destroyed
-    /// and created again.
-    private OperatorException unfinished(OperatorException failed) throws IOException {
-        var resume = IncompleteLifecycle.of(cluster.handle()).map(Refuse::remedy);
-        if (resume.isEmpty()) {
-            return failed.withUnchanged("The restore has finished.");
-        }
-        var diagnosis =
-                failed.remedy()
-                        .lines()
-                        .filter(line ->
-                                line.matches(
-                                        "(quorate (member logs|host"
-                                                + " (check|trust))|ssh|sudo|rm|kubectl) .*"));
-        return failed.withUnchanged(
-                        "The restore has not finished, so the cluster may be stopped, and no"
-                                + " backups are taken. The data from before it was not deleted.")
-                .withRemedy(
-                        Stream.concat(diagnosis, resume.stream())
-                                .collect(Collectors.joining("\n")));
     }
 }
