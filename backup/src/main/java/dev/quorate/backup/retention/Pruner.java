@@ -5,14 +5,11 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.format.TransferListener;
-import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
@@ -20,23 +17,17 @@ import dev.quorate.backup.repository.BackupDeleter;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
-import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.snapshot.mvcc.HashKv;
-import dev.quorate.backup.snapshot.mvcc.RebuildException;
-import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.verify.LogEventSource;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -266,7 +257,7 @@ public final class Pruner {
                 corrupt.values().stream().distinct().sorted().toList());
     }
 
-    /// Reads back the retained snapshot and the segments that lead to each thinned snapshot.
+    /// Reads back and replays the snapshot and the segments that replace each thinned snapshot.
     ///
     /// @return the thinned snapshots that must stay, each with the problem that was found
     private Map<Manifest, String> verifyReplacements(PrunePlan plan, SnapshotUploader.Gate before)
@@ -303,49 +294,38 @@ public final class Pruner {
             }
         }
         for (var group : byBase.entrySet()) {
-            before.pass();
-            var last =
-                    Collections.max(group.getValue(), Comparator.comparingLong(Manifest::revision));
-            replay(group.getKey(), last, catalog, directory)
-                    .ifPresent(problem ->
-                            group.getValue().forEach(snapshot -> corrupt.put(snapshot, problem)));
+            var base = group.getKey();
+            var events = new LogEventSource(log, catalog, base.lineage(), directory);
+            try (var replay = new ArchiveReplay(backups, base, events, directory)) {
+                corrupt.putAll(unmatched(replay, group.getValue(), before));
+            }
         }
         return corrupt;
     }
 
-    /// Returns the problem if the base and the archive do not have the HashKV of the snapshot, as
-    /// after a diverged member was watched. Of an encrypted base, only the checksum can be checked.
-    private Optional<String> replay(
-            Manifest base, Manifest snapshot, LogCatalog catalog, ScratchDirectory directory)
+    /// Compares every snapshot, because a match says nothing about the earlier ones: a wrong value
+    /// leaves the hash once it is overwritten and compacted.
+    ///
+    /// @return the first snapshot that does not match, and all later ones. A restore of their
+    ///   revisions would start from that snapshot, which may itself be the wrong one.
+    private static Map<Manifest, String> unmatched(
+            ArchiveReplay replay, List<Manifest> snapshots, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
-        if (base.encryption().isPresent()) {
-            return backups.inspect(
-                            base, VerificationLevel.CHECKSUM, directory, TransferListener.none())
-                    .map(BackupCorruption::text);
-        }
-        var file = directory.newFile();
-        try {
-            directory.requireSpace(base.raw().bytes());
-            backups.stage(base, file, TransferListener.none());
-            try (var opened = SnapshotFile.open(file)) {
-                var found =
-                        Rebuild.from(opened)
-                                .events(new LogEventSource(log, catalog, base.lineage(), directory))
-                                .upTo(snapshot.revision())
-                                .hashKv(0, snapshot.compactRevision());
-                return found instanceof HashKv.Hash hash && !hash.matches((int) snapshot.hashKv())
-                        ? Optional.of(
-                                "backup %s and the archive do not have the HashKV of backup %s"
-                                        .formatted(base.id(), snapshot.id()))
-                        : Optional.empty();
+        var unmatched = new HashMap<Manifest, String>();
+        var order =
+                Comparator.comparingLong(Manifest::revision)
+                        .thenComparingLong(Manifest::compactRevision);
+        var problem = Optional.<String>empty();
+        for (var snapshot : snapshots.stream().sorted(order).toList()) {
+            if (problem.isEmpty()) {
+                before.pass();
+                problem = replay.advanceTo(snapshot);
             }
-        } catch (OperatorException failed) {
-            return Optional.of(failed.problem());
-        } catch (RebuildException failed) {
-            return Optional.of("cannot replay the archive: " + failed.getMessage());
-        } finally {
-            Files.deleteIfExists(file);
+            if (problem.isPresent()) {
+                unmatched.put(snapshot, problem.get());
+            }
         }
+        return unmatched;
     }
 
     /// Records the revisions to be removed, to distinguish pruning from data loss.

@@ -86,6 +86,10 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs) {
                         .anyMatch(other -> !other.equals(recipients))) {
             return Optional.of("first snapshot after a change of encryption keys");
         }
+        // A prune has no identity, and only a replay shows that the archive has the same data.
+        if (recipients.isPresent()) {
+            return Optional.of("encrypted, so it cannot be compared with the archive");
+        }
         return Optional.empty();
     }
 

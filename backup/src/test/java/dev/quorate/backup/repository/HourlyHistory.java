@@ -56,6 +56,8 @@ public final class HourlyHistory {
     private final RepositoryLayout layout;
     private final SigningKey key;
     private final Path work;
+    private final long firstRevision;
+    private boolean overwriting;
     private Path file;
     private LogPosition position;
     private Instant now;
@@ -77,6 +79,13 @@ public final class HourlyHistory {
                         GoldenBackup.LINEAGE,
                         GoldenBackup.draft(file, start).revision(),
                         ChainKey.NONE);
+        firstRevision = position.revision() + 1;
+    }
+
+    /// Writes the same key every hour and compacts, so that each value is in only one snapshot. It
+    /// must be called before the first hour passes.
+    public void overwriteAndCompact() {
+        overwriting = true;
     }
 
     /// Encrypts all objects. It must be called before the first hour passes.
@@ -113,7 +122,12 @@ public final class HourlyHistory {
         }
     }
 
-    private static byte[] put(long revision, String value) {
+    private byte[] put(long revision, String value) {
+        if (overwriting) {
+            long version = revision - firstRevision + 1;
+            return SnapshotBuilder.keyValue(
+                    "overwritten", firstRevision, revision, version, value, 0);
+        }
         return SnapshotBuilder.keyValue("key-" + revision, revision, revision, 1, value, 0);
     }
 
@@ -126,6 +140,7 @@ public final class HourlyHistory {
             return Rebuild.from(before)
                     .events(new ListedEvents(List.of(event)))
                     .upTo(revision)
+                    .compactedAt(overwriting ? revision : 0)
                     .writeTo(file)
                     .report();
         }

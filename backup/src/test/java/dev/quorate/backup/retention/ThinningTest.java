@@ -27,6 +27,8 @@ import java.util.Optional;
 class ThinningTest {
     private static final RetentionPolicy TWO_HOURS =
             new RetentionPolicy(1, Duration.ofDays(14), 2, 0, 0);
+    private static final RetentionPolicy SIX_HOUR_WINDOW =
+            new RetentionPolicy(1, Duration.ofHours(6), 2, 0, 0);
 
     @TempDir private Path root;
     private StoredCluster stored;
@@ -170,8 +172,37 @@ class ThinningTest {
 
         var done = prune();
 
-        assertThat(retained()).hasSize(7);
+        assertThat(retained()).containsExactly(0, 2, 3, 4, 5, 6);
         assertThat(done.corrupt()).singleElement().asString().contains("HashKV");
+    }
+
+    @Test
+    void keepsTheOnlySnapshotWithATrueValueAlthoughLaterSnapshotsMatch() throws Exception {
+        history.overwriteAndCompact();
+        history.pass(3);
+        history.archiverDiverged = true;
+        history.pass(1);
+        history.archiverDiverged = false;
+        history.pass(4);
+
+        var done = prune();
+
+        assertThat(retained()).containsExactly(0, 3, 4, 5, 6, 7);
+        assertThat(done.corrupt())
+                .singleElement()
+                .asString()
+                .endsWith("HashKV of backup " + history.snapshots.get(3).id());
+        assertThat(root.resolve("scratch")).isEmptyDirectory();
+    }
+
+    @Test
+    void expiresSnapshotsThatTheArchiveDoesNotReproduce() throws Exception {
+        history.archiverDiverged = true;
+        history.pass(12);
+
+        var _ = pruner(SIX_HOUR_WINDOW).run(() -> {});
+
+        assertThat(retained()).containsExactly(5, 6, 7, 8, 9, 10, 11);
     }
 
     @Test
@@ -197,19 +228,17 @@ class ThinningTest {
     }
 
     @Test
-    void thinsEncryptedSnapshotsOnlyBehindAnIntactBase() throws Exception {
+    void keepsEncryptedSnapshotsUntilTheyLeaveTheWindow() throws Exception {
         history.encrypt(AgeTestKeys.RECIPIENTS);
-        history.pass(5);
-        var base = stored.file(history.snapshots.getFirst(), "data.zst.age");
-        flipByte(base);
+        history.pass(12);
 
-        assertThat(prune().corrupt()).hasSize(1);
-        assertThat(retained()).hasSize(5);
+        assertThat(pruner(TWO_HOURS).plan().nothingToDo()).isTrue();
+        assertThat(reasons()).contains("encrypted, so it cannot be compared with the archive");
 
-        flipByte(base);
+        var done = pruner(SIX_HOUR_WINDOW).run(() -> {});
 
-        assertThat(prune().corrupt()).isEmpty();
-        assertThat(retained()).containsExactly(0, 3, 4);
+        assertThat(done.corrupt()).isEmpty();
+        assertThat(retained()).containsExactly(5, 6, 7, 8, 9, 10, 11);
     }
 
     @Test

@@ -167,9 +167,9 @@ final class PolicyFormat {
                 keys.key("hourly", integer(0, 100_000), RetentionSettings::hourly)
                         .byDefault(
                                 "48",
-                                "The number of hours to retain every backup. Older backups in the"
-                                    + " window are thinned to one per day where the archive covers"
-                                    + " them.");
+                                "The number of hours to retain every backup. Older unencrypted"
+                                    + " backups in the window are thinned to one per day where the"
+                                    + " archive covers them.");
         var daily =
                 keys.key("daily", integer(0, 3_660), RetentionSettings::daily)
                         .byDefault("30", "The number of days to retain one backup per day.");
