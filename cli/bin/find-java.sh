@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Finds the JDK that Quorate requires. Sourced by bin/quorate and by the test runner.
 
 java_wanted=25

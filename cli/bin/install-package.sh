@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Sourced by the test scripts, and by bin/quorate when it runs from a checkout. Not part of the packages.
 
 # Announces a command that changes this machine. On a terminal, asks first and fails unless the answer is yes.

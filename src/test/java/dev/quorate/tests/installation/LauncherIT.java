@@ -2,20 +2,14 @@ package dev.quorate.tests.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -60,7 +54,7 @@ class LauncherIT {
     }
 
     /// Simulates a new user, who has neither the test build's output nor its Maven options.
-    @Tag("full")
+    @Tag("explore")
     @Test
     void buildsFreshCheckout() throws Exception {
         var checkout = directory.resolve("a checkout");
@@ -99,70 +93,27 @@ class LauncherIT {
         assertThat(run.out()).matches(VERSION);
     }
 
+    /// `StartupCacheTest` covers the preparation in the background, with a fake JVM.
     @Test
-    @Tag("full")
-    void createsStartupCacheOnlyOnce() throws Exception {
-        var first = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
-        var second = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
+    void preparesStartupCacheThatTheJvmAcceptsAndIgnoresACorruptOne() throws Exception {
+        var launcher = packaged.resolve("bin/quorate");
+        var requireCache =
+                Map.of("QUORATE_STARTUP_CACHE", "wait", "QUORATE_JAVA_OPTS", "-XX:AOTMode=on");
 
-        assertThat(first.err()).contains("startup cache");
-        assertThat(second.err()).isEmpty();
+        var cached = run(launcher, requireCache, "--version");
+
+        assertThat(cached.out()).as(cached.err()).matches(VERSION);
         assertThat(caches()).hasSize(1).allSatisfy(cache -> assertThat(cache).isNotEmptyFile());
-    }
 
-    @Test
-    @Tag("full")
-    void ignoresCorruptStartupCache() throws Exception {
-        run(packaged.resolve("bin/quorate"), Map.of(), "--version");
-        Files.writeString(caches().getFirst(), "not a cache");
+        // The JVM may have made the file read-only.
+        var cache = caches().getFirst();
+        Files.delete(cache);
+        Files.writeString(cache, "not a cache");
+        var corrupt = run(launcher, Map.of(), "--version");
 
-        var run = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
-
-        assertThat(run.exitCode()).isZero();
-        assertThat(run.out()).matches(VERSION);
-        assertThat(run.err()).isEmpty();
-    }
-
-    /// Creating the cache involves several processes: the training run, a fake cluster and the
-    /// cache writer.
-    @ParameterizedTest
-    @ValueSource(strings = {"TERM", "INT"})
-    @Tag("full")
-    void interruptingStartupCacheCreationLeavesNoProcesses(String signal) throws Exception {
-        var err = directory.resolve("err");
-        var launcher = packaged.resolve("bin/quorate").toString();
-        var process =
-                // Background jobs of a shell ignore SIGINT, and child processes inherit that.
-                new ProcessBuilder("env", "--default-signal=INT", launcher, "cluster", "list")
-                        .redirectError(err.toFile())
-                        .start();
-        Awaitility.await("the training run and its fake cluster")
-                .atMost(Duration.ofSeconds(DEADLINE_SECONDS))
-                .until(() -> trainers() >= 2);
-
-        new ProcessBuilder("kill", "-" + signal, "" + process.pid()).start().waitFor();
-
-        assertThat(process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
-        assertThat(process.exitValue()).isEqualTo(signal.equals("INT") ? 130 : 143);
-        Awaitility.await("exit of the training processes")
-                .atMost(Duration.ofSeconds(10))
-                .until(() -> trainers() == 0);
-        assertThat(caches()).isEmpty();
-        assertThat(err).content().contains("startup cache");
-    }
-
-    private long trainers() {
-        return ProcessHandle.allProcesses().filter(this::runsFromThePackage).count();
-    }
-
-    private boolean runsFromThePackage(ProcessHandle process) {
-        try {
-            var line =
-                    Files.readString(Path.of("/proc", "" + process.pid(), "cmdline"), ISO_8859_1);
-            return line.contains("\0-cp\0" + packaged);
-        } catch (IOException gone) {
-            return false;
-        }
+        assertThat(corrupt.exitCode()).isZero();
+        assertThat(corrupt.out()).matches(VERSION);
+        assertThat(corrupt.err()).isEmpty();
     }
 
     @Test
@@ -215,6 +166,7 @@ class LauncherIT {
                 new ProcessBuilder(
                         Stream.concat(Stream.of(program.toString()), Stream.of(arguments))
                                 .toList());
+        builder.environment().put("QUORATE_STARTUP_CACHE", "off");
         builder.directory(directory.toFile())
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile())

@@ -230,12 +230,12 @@ class PackageIT {
             var installed =
                     Guide.type(
                             host,
-                            Guide.read("docs/guide/installation.md")
-                                    .with("VERSION", "0.0.0-test")
-                                    .script("Other distributions"));
+                            "export QUORATE_STARTUP_CACHE=off\n"
+                                    + Guide.read("docs/guide/installation.md")
+                                            .with("VERSION", "0.0.0-test")
+                                            .script("Other distributions"));
             // The last command warns that etcd is not installed yet.
             assertThat(installed.exitCode()).as(installed.out()).isIn(0, 3);
-            host.succeed("rm /opt/quorate-0.0.0-test/lib/*.aot");
 
             host.succeed("test -s /opt/quorate-0.0.0-test/monitoring/quorate.rules.yml");
             host.upload(directory.resolve("quorate-0.0.0-test-chart.tgz"), "/root/chart.tgz");

@@ -35,6 +35,9 @@ public final class TrainingCluster implements AutoCloseable {
     private static final int MEMBERS = 3;
     private static final Duration CERTIFICATE_VALIDITY = Duration.ofDays(1);
 
+    /// Below the ports of local members, which the user may be creating at the same time.
+    private static final String FIRST_PORT = "23700";
+
     private final List<FakeEtcdServer> members = new ArrayList<>();
     private final List<Process> processes = new ArrayList<>();
 
@@ -45,16 +48,17 @@ public final class TrainingCluster implements AutoCloseable {
     @SuppressWarnings("SystemOut") // signals readiness to the parent process
     static void main(String[] arguments) throws IOException {
         Main.useSimpleLogger();
-        try (var _ = serve(environment(Path.of(arguments[0])), MEMBERS)) {
+        // The user's commands run at the same time, and discovery would find processes named etcd.
+        try (var _ = serve(environment(Path.of(arguments[0])), MEMBERS, false)) {
             System.out.println("ready");
             System.in.transferTo(OutputStream.nullOutputStream());
         }
     }
 
-    /// Returns an environment that sets only the state directory.
+    /// Returns an environment that sets only the state directory and the ports.
     static Environment environment(Path stateRoot) {
         return new Environment(
-                Map.of("QUORATE_HOME", stateRoot.toString()),
+                Map.of("QUORATE_HOME", stateRoot.toString(), "QUORATE_FIRST_PORT", FIRST_PORT),
                 false,
                 new BufferedReader(Reader.nullReader()),
                 InstantSource.system());
@@ -64,6 +68,11 @@ public final class TrainingCluster implements AutoCloseable {
     ///
     /// @param count the number of members: 1, 3, 5 or 7
     public static TrainingCluster serve(Environment environment, int count) throws IOException {
+        return serve(environment, count, true);
+    }
+
+    private static TrainingCluster serve(Environment environment, int count, boolean withProcesses)
+            throws IOException {
         var stateRoot = environment.app().stateRoot();
         var spec =
                 new LocalClusterSpec(environment.app().ports(), Set.of())
@@ -80,7 +89,9 @@ public final class TrainingCluster implements AutoCloseable {
                         cluster.pki().issueMember(host.name(), names, CERTIFICATE_VALIDITY, now);
                 cluster.hosts().writeRecord(host, joined(cluster, host.name(), now));
                 fake.members.add(FakeEtcdServer.at(hosts, index, files));
-                fake.processes.add(startFakeProcess(stateRoot, host));
+                if (withProcesses) {
+                    fake.processes.add(startFakeProcess(stateRoot, host));
+                }
             }
             cluster.state().writeAppliedIndexes(Map.of(new MemberId(1), 1L));
         } catch (Throwable failed) {
