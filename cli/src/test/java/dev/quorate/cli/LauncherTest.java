@@ -74,6 +74,51 @@ class LauncherTest {
         assertThat(launch(cli.resolve("bin"), "", "version")).contains("bin/javac is missing");
     }
 
+    @Test
+    void firstBuildShowsEachModuleAndThenRunsTheCommand() throws Exception {
+        var output =
+                build(
+                        """
+                        echo '[INFO] Building Quorate: cluster manager 0.1.0-SNAPSHOT     [3/9]'
+                        echo '[INFO] Building jar: quorate.jar'
+                        """);
+
+        assertThat(output)
+                .containsSubsequence("for the first time", " [3/9] cluster manager\n", "started")
+                .doesNotContain("INFO", "jar:");
+    }
+
+    @Test
+    void failedBuildShowsTheErrorAndRunsNothing() throws Exception {
+        var output = build("echo '[ERROR] cannot find symbol'; exit 1");
+
+        assertThat(output)
+                .contains("cannot find symbol", "the build failed")
+                .doesNotContain("started");
+    }
+
+    /// Runs a command in a new checkout, with a script in place of Maven.
+    private String build(String maven) throws IOException, InterruptedException {
+        var bin = Files.createDirectories(directory.resolve("checkout/cli/bin"));
+        Files.createFile(bin.resolveSibling("pom.xml"));
+        for (var script : List.of("quorate", "find-java.sh", "install-package.sh")) {
+            Files.copy(Path.of("bin", script), bin.resolve(script));
+        }
+        writeProgram(jre.resolve("bin/javac"), "");
+        writeProgram(jre.resolve("bin/mvn"), maven);
+        var path = jre.resolve("bin") + ":" + System.getenv("PATH");
+        return run(
+                bin,
+                "version",
+                Map.of(
+                        "PATH",
+                        path,
+                        "QUORATE_JDK",
+                        jre.toString(),
+                        "TMPDIR",
+                        directory.toString()));
+    }
+
     /// The script is patched to require a Java version that does not exist, and fake `id` and
     /// `apt-get` programs simulate root on Debian.
     @ParameterizedTest

@@ -62,7 +62,9 @@ class LauncherIT {
 
         var run = run(checkout.resolve("cli/bin/quorate"), Map.of("MAVEN_OPTS", ""), "--version");
 
-        assertThat(run.err()).contains("building").doesNotContain("failed");
+        assertThat(run.err())
+                .contains("building for the first time", "] command line")
+                .doesNotContain("failed");
         assertThat(run.out()).matches(VERSION);
     }
 
