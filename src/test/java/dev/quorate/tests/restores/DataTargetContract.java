@@ -32,6 +32,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -62,6 +63,8 @@ public abstract class DataTargetContract {
             quorate.succeed("backup", "now", "-c", "prod");
             quorate.succeed(
                     "restore", "run", "-c", "prod", "--latest", "--to-file", file.toString());
+            keys.put("contract", "discarded".getBytes(StandardCharsets.UTF_8));
+            keys.put("after-backup", "discarded".getBytes(StandardCharsets.UTF_8));
             var target = open(cluster);
             var old = cluster.record().incarnation();
             var incarnation =
@@ -110,6 +113,22 @@ public abstract class DataTargetContract {
             Files.delete(cluster.state().snapshot(incarnation));
             assertThat(quorate.run("cluster", "status", "prod").out()).contains("HEALTHY");
             assertThat(cluster.record().state()).isEqualTo(ClusterRecord.State.ACTIVE);
+        }
+        assertEveryMemberServesTheBackup(app);
+    }
+
+    private static void assertEveryMemberServesTheBackup(AppContext app) throws Exception {
+        try (var cluster = app.open("prod")) {
+            assertThat(cluster.endpoints()).isNotEmpty();
+            for (var endpoint : cluster.endpoints()) {
+                try (var keys =
+                        KeyValueClient.of(List.of(endpoint), cluster.credentials(), DEADLINE)) {
+                    assertThat(keys.get("contract").orElseThrow())
+                            .asString(StandardCharsets.UTF_8)
+                            .isEqualTo("restored");
+                    assertThat(keys.get("after-backup")).isEmpty();
+                }
+            }
         }
     }
 
