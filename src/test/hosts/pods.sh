@@ -160,7 +160,7 @@ own() {
 
 image() {
     local imported
-    imported=$(on_node 'ctr -n k8s.io images import -' <"$1" | sed -n 's/^unpacking \([^ ]*\) .*/\1/p')
+    imported=$(on_node 'flock /run/import.lock ctr -n k8s.io images import -' <"$1" | sed -n 's/^unpacking \([^ ]*\) .*/\1/p')
     [ -z "${2:-}" ] || on_node "ctr -n k8s.io images tag --force $imported $2 >/dev/null"
 }
 

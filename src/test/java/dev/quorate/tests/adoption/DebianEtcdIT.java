@@ -31,7 +31,7 @@ class DebianEtcdIT {
                             + " >>/etc/default/etcd; systemctl restart etcd");
             var etcdctl = "etcdctl --endpoints=127.0.0.1:12379 ";
             host.succeed(etcdctl + "put /service/leader pg1");
-            DebianPackage.install(host);
+            DebianPackage.installFiles(host);
 
             var adopted =
                     host.succeed(

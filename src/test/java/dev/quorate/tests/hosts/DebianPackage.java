@@ -2,55 +2,49 @@ package dev.quorate.tests.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 
-/// Quorate's Debian package, built once per JVM from the current jar by the script of `-Pdist`. The
-/// system property `tests.jar` selects another jar.
+/// Installs Quorate's Debian package from [Artifacts].
 public final class DebianPackage {
-    private static @Nullable Path built;
+    private static final String LIB = "/usr/lib/quorate/lib";
 
     private DebianPackage() {}
 
-    /// Copies the package to `/root/quorate.deb` on a host and installs it with apt.
+    /// Copies the package to `/root/quorate.deb` on a host and installs it with apt, which prepares
+    /// the startup cache.
     public static void install(TestHost host) throws IOException {
-        host.upload(file(), "/root/quorate.deb");
+        host.upload(Artifacts.debianPackage(), "/root/quorate.deb");
         host.succeed("apt-get install -y /root/quorate.deb");
+    }
+
+    /// Gives a host the files of the package, with the startup cache of an earlier installation.
+    /// This is for tests that do not test the package itself.
+    public static void installFiles(TestHost host) throws IOException {
+        var saved = Artifacts.buildOnce("startup-cache", output -> saveStartupCache(host, output));
+        host.upload(Artifacts.debianPackage(), "/root/quorate.deb");
+        host.upload(saved.resolve("cache.tar"), "/root/cache.tar");
+        host.succeed("dpkg-deb -x /root/quorate.deb / && tar -xf /root/cache.tar -C " + LIB);
+    }
+
+    private static void saveStartupCache(TestHost host, Path directory) throws IOException {
+        install(host);
+        host.succeed("cd %s && tar -cf /var/lib/cache.tar *.aot".formatted(LIB));
+        Files.move(host.varLib("cache.tar"), directory.resolve("cache.tar"));
     }
 
     /// Unpacks the package on this machine, and returns the directory that has `bin/quorate`.
     public static Path unpack(Path directory) throws IOException, InterruptedException {
         assertThat(
                         new ProcessBuilder(
-                                        "dpkg-deb", "-x", file().toString(), directory.toString())
+                                        "dpkg-deb",
+                                        "-x",
+                                        Artifacts.debianPackage().toString(),
+                                        directory.toString())
                                 .start()
                                 .waitFor())
                 .isZero();
         return directory.resolve("usr/lib/quorate");
-    }
-
-    public static synchronized Path file() throws IOException {
-        if (built == null) {
-            var directory = Files.createTempDirectory("quorate-deb");
-            directory.toFile().deleteOnExit();
-            build(directory, "--fast");
-            try (var files = Files.list(directory)) {
-                built = files.findFirst().orElseThrow();
-            }
-            built.toFile().deleteOnExit();
-        }
-        return built;
-    }
-
-    public static void build(Path directory, String option) {
-        var jar =
-                System.getProperty(
-                        "tests.jar", Script.ROOT.resolve("cli/target/lib/quorate.jar").toString());
-        new Script("cli/src/dist/build", Map.of("QUORATE_JDK", System.getProperty("java.home")))
-                .succeed(jar, "0.0.0-test", directory.toString(), option);
     }
 }

@@ -123,12 +123,6 @@ public final class DockerEngine implements AutoCloseable {
                         + SOCKET);
     }
 
-    /// Builds Quorate's image from the current jar, with the script of `-Pdist`.
-    public static void buildQuorateImage(String name, Path file) {
-        new Script("cli/src/dist/image", Map.of("QUORATE_JDK", System.getProperty("java.home")))
-                .succeed("--name=" + name, file.toString());
-    }
-
     /// Builds and loads an image with etcd, and returns its name. [#close] removes it.
     public String etcdImage(EtcdTestBinaries binaries, Path scratch)
             throws IOException, InterruptedException {

@@ -59,12 +59,10 @@ public final class PodCluster implements AutoCloseable {
         }
     }
 
-    private void importImage() {
+    private void importImage() throws IOException {
         var file = System.getProperty("tests.image");
         if (file == null) {
-            file = workstation.directory().resolve("image.tar").toString();
-            new Script("cli/src/dist/image", Map.of("QUORATE_JDK", System.getProperty("java.home")))
-                    .succeed("--fast", "--name=" + image(), file);
+            file = Artifacts.image().toString();
         }
         script.succeed("image", file, image());
     }

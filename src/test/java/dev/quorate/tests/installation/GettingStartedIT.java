@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.MinioServer;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.hosts.Artifacts;
 import dev.quorate.tests.hosts.DebianPackage;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.hosts.TestHost;
@@ -52,7 +53,7 @@ class GettingStartedIT {
             s3.admin().createBucket(request -> request.bucket("etcd-backups"));
             var node = kubernetes.hosts().host(1);
             node.installPackages("age");
-            node.upload(DebianPackage.file(), "/root/quorate_VERSION_amd64.deb");
+            node.upload(Artifacts.debianPackage(), "/root/quorate_VERSION_amd64.deb");
             var aws =
                     "export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s AWS_ENDPOINT_URL=%s\n"
                             .formatted(
@@ -151,7 +152,7 @@ class GettingStartedIT {
 
     private static TestHost manager(TestHosts hosts, int number) throws IOException {
         var host = hosts.host(number);
-        DebianPackage.install(host);
+        DebianPackage.installFiles(host);
         PackageIT.uploadEtcd(host);
         return host;
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.hosts.Artifacts;
 import dev.quorate.tests.hosts.DockerEngine;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
@@ -22,7 +23,7 @@ import java.time.Duration;
 /// Tests the image of `-Pdist` with Docker.
 @Tag("full")
 class ImageIT {
-    private static final String IMAGE = "localhost/quorate:test";
+    private static final String IMAGE = Artifacts.IMAGE;
     private static final String HOST_ADVICE = "(?s).*(systemd|daemon install|apt\\b|Debian|sudo).*";
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 
@@ -34,7 +35,7 @@ class ImageIT {
         hosts = TestHosts.start(1);
         host = hosts.host(1);
         DockerEngine.install(host);
-        DockerEngine.buildQuorateImage(IMAGE, host.varLib("image.tar"));
+        Files.copy(Artifacts.image(), host.varLib("image.tar"));
         host.succeed(
                 "docker load -i /var/lib/image.tar && install -d -m 1777 /srv/data"
                         + " /srv/data/store");

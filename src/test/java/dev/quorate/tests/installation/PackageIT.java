@@ -8,6 +8,7 @@ import dev.quorate.manager.release.Machine;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.S3Server;
 import dev.quorate.tests.fixture.ServerCertificate;
+import dev.quorate.tests.hosts.Artifacts;
 import dev.quorate.tests.hosts.DebianPackage;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
@@ -21,7 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/// Tests the packages and `daemon install` on a host without Java. The default tier covers the
+/// Tests the packages and `daemon install` on a host without Java. The smoke suite covers the
 /// ordinary path in `KubeadmIT`.
 @Tag("full")
 class PackageIT {
@@ -147,7 +148,7 @@ class PackageIT {
                     ServerCertificate.selfSigned(directory, "ip:" + hosts.bridgeAddress());
             try (var s3 = S3Server.startWithTls(directory, hosts.bridgeAddress(), certificate)) {
                 s3.createBucket("backups");
-                DebianPackage.install(host);
+                DebianPackage.installFiles(host);
                 uploadEtcd(host);
                 host.upload(certificate.pemFile(), "/root/ca.crt");
                 host.succeed("mount -t tmpfs -o noexec tmpfs /tmp");
@@ -222,9 +223,9 @@ class PackageIT {
     void tarballRunsWithoutJava() throws Exception {
         try (var hosts = TestHosts.start(1)) {
             var host = hosts.host(1);
-            DebianPackage.build(directory, "");
+            var packages = Artifacts.packages();
             try (var files =
-                    Files.newDirectoryStream(directory, "quorate-0.0.0-test-linux-*.tar.gz")) {
+                    Files.newDirectoryStream(packages, "quorate-0.0.0-test-linux-*.tar.gz")) {
                 host.upload(files.iterator().next(), "/root/quorate-0.0.0-test-linux-amd64.tar.gz");
             }
             var installed =
@@ -238,7 +239,7 @@ class PackageIT {
             assertThat(installed.exitCode()).as(installed.out()).isIn(0, 3);
 
             host.succeed("test -s /opt/quorate-0.0.0-test/monitoring/quorate.rules.yml");
-            host.upload(directory.resolve("quorate-0.0.0-test-chart.tgz"), "/root/chart.tgz");
+            host.upload(packages.resolve("quorate-0.0.0-test-chart.tgz"), "/root/chart.tgz");
             assertThat(host.succeed("tar -xOf /root/chart.tgz quorate/Chart.yaml"))
                     .contains("\nversion: 0.0.0-test", "appVersion: 0.0.0-test");
 
@@ -267,8 +268,8 @@ class PackageIT {
             var host = hosts.host(1);
             host.installPackages("rpm", "man-db");
             uploadEtcd(host);
-            DebianPackage.build(directory, "");
-            try (var files = Files.newDirectoryStream(directory, "*.rpm")) {
+            var packages = Artifacts.packages();
+            try (var files = Files.newDirectoryStream(packages, "*.rpm")) {
                 host.upload(files.iterator().next(), "/root/quorate.rpm");
             }
 

@@ -49,7 +49,7 @@ class KubeadmIT {
             var node = kubernetes.hosts().host(1);
             s3.createBucket("etcd-backups");
             assertThat(node.run("type -P java etcd etcdctl etcdutl").out()).isEmpty();
-            DebianPackage.install(node);
+            DebianPackage.installFiles(node);
 
             var adopted =
                     run(

@@ -33,7 +33,7 @@ class KubeadmRescueIT {
     void printedCommandsPutRescuedDataIntoService() throws Exception {
         try (var kubernetes = KubeadmCluster.start(1)) {
             var node = kubernetes.hosts().host(1);
-            DebianPackage.install(node);
+            DebianPackage.installFiles(node);
             var etcd = EtcdTestBinaries.of(KubeadmCluster.ETCD_VERSION).directory();
             for (var program : List.of("etcd", "etcdctl", "etcdutl")) {
                 node.upload(etcd.resolve(program), "/opt/etcd/" + program);
