@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
@@ -38,7 +37,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Deletes and restores objects on a real control plane. Each test has its own namespace.
+/// Deletes and restores objects on a real control plane. Each test has its own namespace. Rules
+/// that need no API server have unit tests in `dev.quorate.restore.kubernetes`.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class KubeRestoreIT {
     private static final JsonMapper JSON = new JsonMapper();
@@ -258,10 +258,11 @@ class KubeRestoreIT {
                 "--all",
                 "--for=jsonpath={.status.phase}=Bound",
                 "--timeout=2m");
-        delete("namespace", "data");
+        // The suggested command must also restore an object that was deleted before its namespace.
+        delete("-n", "data", "job/import", "namespace/data");
         delete("pv", "lost");
 
-        var restored = restore("-n", "data", "--yes").expect(0);
+        var restored = run(incident("namespace data").path("restore").asString()).expect(0);
 
         assertThat(restored.err())
                 .contains("persistentvolumeclaims/lost: starts empty")
@@ -276,6 +277,11 @@ class KubeRestoreIT {
         assertThat(plane.kubectl("get", "-n", "data", "pods,jobs", "-o", "name"))
                 .contains("pod/bare", "job.batch/import")
                 .doesNotContain("pod/done");
+
+        delete("-n", "data", "pvc/retained");
+        plane.apply(documents("data", claim.formatted("retained")));
+        assertThat(restore("pvc/retained", "-n", "data", "--yes").expect(3).out())
+                .contains("retained: a new claim", "old volume retained");
     }
 
     @Test
@@ -353,36 +359,6 @@ class KubeRestoreIT {
 
     @Test
     @Tag("full")
-    void restoresADefinitionWithItsCustomResources() throws Exception {
-        plane.apply(definition("Gadget"));
-        plane.kubectl("wait", "crd/gadgets.example.com", "--for=condition=Established");
-        create(
-                "lab",
-"""
-{apiVersion: example.com/v1, kind: Gadget, metadata: {name: a}, spec: {size: 3}}
-{apiVersion: example.com/v1, kind: Gadget, metadata: {name: b}}
-""");
-        delete("crd/gadgets.example.com");
-
-        var incident =
-                incident("customresourcedefinitions.apiextensions.k8s.io/gadgets.example.com");
-        assertThat(incident.path("objects")).hasSize(3);
-        run(incident.path("restore").asString()).expect(0);
-
-        assertThat(get("lab", "gadget/a").at("/spec/size").asInt()).isEqualTo(3);
-    }
-
-    @Test
-    @Tag("full")
-    void includesObjectsThatWereDeletedJustBeforeTheirNamespace() throws Exception {
-        create("early", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
-        delete("-n", "early", "configmap/a", "namespace/early");
-        run(incident("namespace early").path("restore").asString()).expect(0);
-        assertThat(get("early", "configmap/a").at("/metadata/name").asString()).isEqualTo("a");
-    }
-
-    @Test
-    @Tag("full")
     void refusesRawKeysUnlessOverridden() throws Exception {
         create(
                 "raw",
@@ -448,45 +424,6 @@ class KubeRestoreIT {
 
     @Test
     @Tag("full")
-    void logsInWithACredentialPlugin() throws Exception {
-        create("login", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
-        var token = plane.kubectl("create", "token", "default", "-n", "login").strip();
-        plane.kubectl(
-                "create",
-                "clusterrolebinding",
-                "login",
-                "--clusterrole=cluster-admin",
-                "--serviceaccount=login:default");
-        delete("-n", "login", "configmap/a");
-        var user =
-                "users: [{name: admin, user: {exec: {apiVersion: client.authentication.k8s.io/v1,"
-                        + " command: echo, args: ['{\"status\": {\"token\": \"%s\"}}']}}}]";
-        var file = directory.resolve("plugin.conf");
-        var command =
-                ("kube restore -c prod configmap/a -n login --yes --kubeconfig " + file).split(" ");
-
-        Files.writeString(file, "users: [{token: " + token);
-        assertThat(quorate.run(command).expectRefusal(2, "invalid YAML").err())
-                .doesNotContain(token.substring(0, 10));
-        Files.writeString(
-                file,
-                Files.readString(plane.kubeconfig())
-                        .replaceFirst("127.0.0.1:\\d+", "127.0.0.1:" + TestPorts.free()));
-        quorate.run(command).expectRefusal(1, "cannot use the API server", "connection refused");
-        Files.writeString(
-                file,
-                Files.readString(plane.kubeconfig())
-                        .replaceFirst("users:.*", user.formatted("wrong")));
-        quorate.run(command).expectRefusal(1, "401 Unauthorized");
-        Files.writeString(
-                file,
-                Files.readString(plane.kubeconfig())
-                        .replaceFirst("users:.*", user.formatted(token)));
-        assertThat(quorate.succeed(command).out()).contains("Created 1 object");
-    }
-
-    @Test
-    @Tag("full")
     void reportsForbiddenObjectsAndContinues() throws Exception {
         create(
                 "denied",
@@ -533,6 +470,10 @@ class KubeRestoreIT {
                                 + " forbidden",
                         "Cannot restore configmaps/b: configmaps is forbidden");
         assertThat(get("denied", "service/c").at("/metadata/name").asString()).isEqualTo("c");
+
+        Files.writeString(file, Files.readString(file).replace(token, "wrong"));
+        quorate.run(command(file, "service/c", "-n", "denied", "--yes"))
+                .expectRefusal(1, "401 Unauthorized");
     }
 
     @Test
@@ -582,19 +523,13 @@ class KubeRestoreIT {
 {apiVersion: v1, kind: ServiceAccount, metadata: {name: default}, imagePullSecrets: [{name: registry}]}
 {apiVersion: v1, kind: Secret, metadata: {name: token, annotations: {kubernetes.io/service-account.name: default}}, type: kubernetes.io/service-account-token}
 {apiVersion: v1, kind: Service, metadata: {name: headless}, spec: {clusterIP: None, selector: {app: db}}}
-{apiVersion: example.com/v1, kind: Widget, metadata: {name: run}, status: {completionTime: "2026-01-02T03:04:05Z"}}
-{apiVersion: batch/v1, kind: Job, metadata: {name: done}, spec: {completions: 0, template: {spec: {restartPolicy: Never, containers: [{name: main, image: localhost/none}]}}}}
 """);
-        plane.kubectl(
-                "wait", "-n", "special", "job/done", "--for=condition=Complete", "--timeout=2m");
         var oldToken = awaitToken();
         delete("namespace", "special");
         create("special", "{apiVersion: v1, kind: ConfigMap, metadata: {name: new}}\n");
 
         restore("-n", "special", "--dry-run").expect(0);
-        assertThat(restore("-n", "special", "--yes").expect(0).err())
-                .containsPattern("jobs/done +finished")
-                .containsPattern("widgets.example.com/run +finished");
+        restore("-n", "special", "--yes").expect(0);
 
         assertThat(awaitToken()).isNotEqualTo(oldToken);
         assertThat(get("special", "service/headless").at("/spec/clusterIP").asString())
@@ -612,55 +547,6 @@ class KubeRestoreIT {
                 "the token",
                 () -> get("special", "secret/token").at("/data/token").asString(""),
                 token -> !token.isEmpty());
-    }
-
-    @Test
-    @Tag("full")
-    void reportsClaimsAndSecretsThatWereReplaced() throws Exception {
-        var secret =
-                "{apiVersion: v1, kind: Secret, metadata: {name: %s}, stringData: {password:"
-                        + " %s}}\n";
-        var set =
-                "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector:"
-                    + " {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: "
-                        + POD
-                        + "}, volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes:"
-                        + " [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}\n";
-        create(
-                "replaced",
-                "{apiVersion: v1, kind: PersistentVolume, metadata: {name: old}, spec: {capacity:"
-                        + " {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /none},"
-                        + " claimRef: {namespace: replaced, name: data-db-0}}}\n"
-                        + set
-                        + secret.formatted("same", "a")
-                        + secret.formatted("other", "a"));
-        awaitBinding();
-        delete("namespace", "replaced");
-        create("replaced", set + secret.formatted("same", "a") + secret.formatted("other", "b"));
-        plane.kubectl("wait", "-n", "replaced", "pvc/data-db-0", "--for=create");
-
-        assertThat(restore("-n", "replaced", "--yes").expect(3).out())
-                .contains(
-                        "2 failed",
-                        "secrets/other: a new Secret",
-                        "data-db-0: a new claim",
-                        "old volume old");
-
-        plane.kubectl("delete", "-n", "replaced", "statefulset/db", "--cascade=foreground");
-        plane.kubectl("delete", "-n", "replaced", "pvc/data-db-0", "secret/other");
-        restore("-n", "replaced", "--yes").expect(0);
-        awaitBinding();
-    }
-
-    private static void awaitBinding() throws Exception {
-        plane.kubectl("wait", "-n", "replaced", "pvc/data-db-0", "--for=create");
-        plane.kubectl(
-                "wait",
-                "-n",
-                "replaced",
-                "pvc/data-db-0",
-                "--for=jsonpath={.status.phase}=Bound",
-                "--timeout=2m");
     }
 
     @Test
@@ -691,65 +577,13 @@ class KubeRestoreIT {
 
     @Test
     @Tag("full")
-    void restoresANamespaceAndANamedObjectThatHaveAController() throws Exception {
-        plane.kubectl("create", "clusterrole", "tenant", "--verb=get", "--resource=pods");
-        create("tenant", "{apiVersion: v1, kind: ServiceAccount, metadata: {name: robot}}\n");
-        own("tenant", "namespace/tenant", "clusterrole/tenant");
-        own("tenant", "serviceaccount/robot", "clusterrole/tenant");
-        delete("namespace", "tenant");
-
-        assertThat(run(incident("namespace tenant").path("restore").asString()).expect(0).err())
-                .containsPattern("robot +managed by a controller");
-        assertThat(restore("serviceaccount/robot", "-n", "tenant", "--yes").expect(0).out())
-                .contains("Created 1 object");
-    }
-
-    @Test
-    @Tag("full")
-    void leavesOutChurnButListsABarePod() throws Exception {
-        create(
-                "churn",
-"""
-{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}, spec: %s}}}
-{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: leader}}
-{apiVersion: v1, kind: Secret, metadata: {name: sh.helm.release.v1.web.v1}}
-"""
-                        .formatted(POD));
-        create(
-                "bare",
-                "{apiVersion: v1, kind: Pod, metadata: {name: a, finalizers: [example.com/hold]},"
-                        + " spec: "
-                        + POD
-                        + "}\n");
-        await("the Pod", () -> get("churn", "pods").path("items").size(), pods -> pods == 1);
-        plane.kubectl("delete", "-n", "churn", "pods,leases,secrets", "--all");
-        plane.kubectl("create", "-n", "churn", "secret", "generic", "sh.helm.release.v1.web.v2");
-        plane.kubectl("delete", "-n", "bare", "pod/a", "--wait=false");
-        // The kubelet does this after it has stopped the containers.
-        setStatus("bare", "pod/a", "{\"phase\": \"Failed\"}");
-        plane.kubectl(
-                "patch",
-                "-n",
-                "bare",
-                "pod/a",
-                "--type=merge",
-                "-p",
-                "{\"metadata\": {\"finalizers\": null}}");
-        awaitArchive();
-
-        assertThat(quorate.succeed("kube", "deleted", "-c", "prod").out())
-                .contains("pods/a in namespace bare")
-                .doesNotContain("churn");
-    }
-
-    @Test
-    @Tag("full")
     void printsADeletedJobSoThatKubectlCreatesIt() throws Exception {
         create(
                 "batch",
                 "{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: {template: {spec:"
                         + " {restartPolicy: Never, containers: [{name: main, image:"
                         + " localhost/none}]}}}}\n");
+        own("batch", "job/a", "serviceaccount/default");
         delete("-n", "batch", "job/a");
 
         var job =
@@ -757,6 +591,9 @@ class KubeRestoreIT {
                         "kube get job/a -c prod -n batch --before-delete /registry/jobs/batch/a"
                                 .split(" "));
 
+        assertThat(restore("job/a", "-n", "batch", "--dry-run").expect(0).out())
+                .as("a named object is not left to its controller")
+                .contains("Would create 1 object");
         assertThat(plane.apply(job.out())).contains("job.batch/a created");
     }
 
@@ -857,7 +694,10 @@ class KubeRestoreIT {
 
         var restored = restore("service/old", "-n", "pairs", "--yes").expect(0);
 
-        assertThat(restored.err()).contains("gets a new second cluster IP");
+        // The API server leaks the free address of a refused pair only sometimes. The cause shows
+        // every time that Quorate did not request the pair.
+        assertThat(restored.err().replaceAll("\\s+", " "))
+                .contains("gets a new second cluster IP: spec.clusterIPs: IP fd00:96::88");
         assertThat(get("pairs", "service/old").at("/spec/clusterIP").asString())
                 .as("%s", restored)
                 .isEqualTo("10.96.0.88");

@@ -13,8 +13,6 @@ import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.ControlPlane;
-import dev.quorate.tests.hosts.KubeadmCluster;
-import dev.quorate.tests.hosts.TestHosts;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -30,7 +28,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// Reads objects that a real API server has encrypted, with the keys in the saved control plane
-/// files.
+/// files. [KubeadmRebuildIT] shows that a real node's files are saved across a key rotation.
 @Tag("full")
 class SavedKeysIT {
     /// The Secret's value, `hunter2`, in base64.
@@ -45,41 +43,6 @@ class SavedKeysIT {
     void writeIdentity() throws Exception {
         AgeTestKeys.right(directory);
         identity = " --identity " + directory.resolve("right");
-    }
-
-    @Test
-    void readsSecretsFromBeforeAKeyRotationOnKubeadm() throws Exception {
-        try (var kubernetes = KubeadmCluster.startEncrypted(1)) {
-            var node = kubernetes.hosts().host(1);
-            kubernetes.kubectl(
-                    node, "create", "secret", "generic", "db", "--from-literal=password=hunter2");
-            var login = TestHosts.USER + "@" + node.address();
-            quorate.succeed("host", "trust", "--ssh", login, "--yes");
-            run("cluster adopt prod --yes --ssh %s --ssh-key %s --escrow-recipient %s"
-                            .formatted(
-                                    login,
-                                    kubernetes.hosts().identityFile(),
-                                    AgeTestKeys.RECIPIENT))
-                    .expect(0);
-            var before =
-                    run("backup now -c prod -o json").expect(0).json().findValue("id").asString();
-
-            kubernetes.rotateEncryptionKey();
-            run("backup now -c prod").expect(0);
-
-            var get = "kube get secret/db -c prod --show-secrets --to-snapshot " + before;
-            assertThat(run(get).expect(3).err())
-                    .contains("aescbc key \"key1\"; add --identity FILE");
-            assertThat(run(get + identity).expect(0).out()).contains(PASSWORD);
-            assertThat(run("dr drill -c prod" + identity).expect(0).out())
-                    .containsPattern(
-                            "objects: (\\d+) of \\1 decoded, \\d+ decrypted with the saved keys")
-                    .contains("Control plane files: h1 saved");
-            assertThat(run("dr drill -c prod --to-snapshot " + before + identity).expect(0).out())
-                    .contains(
-                            "Drill passed",
-                            "only with a key that the newest saved files no longer have");
-        }
     }
 
     @Test
@@ -123,7 +86,15 @@ class SavedKeysIT {
                     .contains("1 decrypted with the saved keys", "h1 saved");
 
             save(reused);
-            assertThat(run(get).expect(3).err()).contains("add --identity FILE");
+            assertThat(run("dr drill -c prod" + identity).expect(0).out())
+                    .containsPattern(
+                            "objects: (\\d+) of \\1 decoded, 1 decrypted with the saved keys")
+                    .contains(
+                            "Drill passed",
+                            "Control plane files: h1 saved",
+                            "only with a key that the newest saved files no longer have");
+            assertThat(run(get).expect(3).err())
+                    .contains("aescbc key \"key1\"; add --identity FILE");
             assertThat(run(get + identity).expect(0).out()).contains(PASSWORD);
             assertThat(run("kube list secrets -c prod -l tier=data" + identity).expect(0).out())
                     .contains("secrets/db");

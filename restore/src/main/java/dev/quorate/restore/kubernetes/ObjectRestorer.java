@@ -99,20 +99,15 @@ public final class ObjectRestorer {
                     "choose a point with --to-time that is before "
                             + step.entry.at("/metadata/deletionTimestamp").asString(""));
         }
-        if (ObjectRules.isFinished(step.key, stored.json())) {
-            step.set(Action.SKIPPED, "finished");
-            return;
-        }
-        if (!named
-                && (ObjectRules.controller(step.key, stored.json()).isPresent()
-                        || followsSelector(step))) {
-            step.set(Action.SKIPPED, "managed by a controller");
+        var skipped = step.reasonToSkip(named, steps);
+        if (skipped.isPresent()) {
+            step.set(Action.SKIPPED, skipped.get());
             return;
         }
         var convertible = chooseVersion(step);
         var live = api.get(step.path(step.key.name()));
         if (live.ok() && !step.isGeneratedAccount(live.body())) {
-            step.exists(api, live.body());
+            step.exists(live.body(), step.hasAbandonedVolume(api, live.body()));
             return;
         }
         if (!live.ok() && !live.notFound()) {
@@ -182,17 +177,6 @@ public final class ObjectRestorer {
                         step.key.qualifiedResource());
         var definition = planned == null ? api.get(path).body() : planned.body;
         return definition.at("/spec/conversion/strategy").asString("").equals("None");
-    }
-
-    /// Endpoints have no owner reference. They are written by hand only if the Service has no
-    /// selector.
-    private boolean followsSelector(ObjectStep step) {
-        return step.is("endpoints")
-                && steps.stream()
-                        .anyMatch(other ->
-                                other.is("services")
-                                        && other.key.name().equals(step.key.name())
-                                        && !other.entry.at("/spec/selector").isEmpty());
     }
 
     public List<ObjectOutcome> outcomes() {

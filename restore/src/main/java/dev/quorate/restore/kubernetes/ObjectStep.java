@@ -62,18 +62,51 @@ final class ObjectStep {
         detail = reason;
     }
 
+    /// Returns why the object must not be created.
+    ///
+    /// @param named whether the user asked for this very object
+    /// @param earlier the steps that precede this one
+    Optional<String> reasonToSkip(boolean named, List<ObjectStep> earlier) {
+        JsonNode stored = entry.object().orElseThrow().json();
+        if (ObjectRules.isFinished(key, stored)) {
+            return Optional.of("finished");
+        }
+        if (!named
+                && (ObjectRules.controller(key, stored).isPresent() || followsSelector(earlier))) {
+            return Optional.of("managed by a controller");
+        }
+        return Optional.empty();
+    }
+
+    /// Endpoints have no owner reference. They are written by hand only if the Service has no
+    /// selector.
+    private boolean followsSelector(List<ObjectStep> earlier) {
+        return is("endpoints")
+                && earlier.stream()
+                        .anyMatch(other ->
+                                other.is("services")
+                                        && other.key.name().equals(key.name())
+                                        && !other.entry.at("/spec/selector").isEmpty());
+    }
+
+    /// Returns whether the deleted claim's volume still exists, and the live claim does not use it.
+    boolean hasAbandonedVolume(KubeClient api, JsonNode live) throws InterruptedException {
+        var name = body.at("/spec/volumeName").asString("");
+        return is("persistentvolumeclaims")
+                && !name.isEmpty()
+                && !name.equals(live.at("/spec/volumeName").asString(""))
+                && !api.get(KubeClient.path("v1", "", "persistentvolumes", name)).notFound();
+    }
+
     /// Fails if a controller has replaced a deleted claim or Secret with one that lacks the data.
-    void exists(KubeClient api, JsonNode live) throws InterruptedException {
+    void exists(JsonNode live, boolean abandonedVolume) {
         var volume = body.at("/spec/volumeName").asString("");
         set(Action.EXISTS, "");
         ownersPending = live.at("/metadata/annotations").has(ObjectRestorer.OWNERS_PENDING);
         liveOwners = live.at("/metadata/ownerReferences");
         if (ObjectRules.deletionRequested(live).isPresent()) {
             set(Action.FAILED, "still terminating; retry when the object is gone");
-        } else if (is("persistentvolumeclaims")
-                && !volume.isEmpty()
-                && !volume.equals(live.at("/spec/volumeName").asString(""))
-                && !api.get(KubeClient.path("v1", "", "persistentvolumes", volume)).notFound()) {
+        } else if (abandonedVolume) {
             set(
                     Action.FAILED,
                     "a new claim has this name, and is not bound to the old volume " + volume);
@@ -101,7 +134,11 @@ final class ObjectStep {
         if (name.isEmpty()) {
             return;
         }
-        var volume = api.get(KubeClient.path("v1", "", "persistentvolumes", name));
+        planVolume(name, api.get(KubeClient.path("v1", "", "persistentvolumes", name)));
+    }
+
+    /// Decides whether the claim binds to its old volume or starts empty.
+    void planVolume(String name, KubeClient.Response volume) {
         var bound = volume.body().at("/spec/claimRef");
         var ours =
                 bound.isMissingNode()

@@ -1,0 +1,211 @@
+package dev.quorate.restore.kubernetes;
+
+import static dev.quorate.restore.kubernetes.TestObjects.TERMINATING;
+import static dev.quorate.restore.kubernetes.TestObjects.controlledBy;
+import static dev.quorate.restore.kubernetes.TestObjects.key;
+import static dev.quorate.restore.kubernetes.TestObjects.object;
+import static dev.quorate.restore.kubernetes.TestObjects.yaml;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.inspect.KeyEvent;
+import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.restore.kubernetes.IncidentDetector.Incident;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.time.Instant;
+
+class IncidentDetectorTest {
+
+    private static final LineageId LINEAGE = new LineageId("00000000000000aa-test1");
+
+    private final IncidentDetector detector = new IncidentDetector(ObjectDecoder.DEFAULT);
+    private Instant now = Instant.EPOCH;
+    private long revision;
+
+    @Test
+    void groupsANamespaceFromWhenItBeganToTerminate() {
+        long began = update("namespaces/shop", TERMINATING);
+        now = now.plusSeconds(3600);
+        delete("secrets/shop/db");
+        assertThat(incident().terminating()).isTrue();
+
+        delete("namespaces/shop");
+
+        assertThat(incident().terminating()).isFalse();
+        assertThat(incident().objectsFirst()).isFalse();
+        assertThat(incident().first().revision()).isEqualTo(began);
+        assertThat(incident().objects())
+                .containsExactly(key("namespaces/shop"), key("secrets/shop/db"));
+        assertThat(incident().selection().arguments()).containsExactly("--namespace", "shop");
+    }
+
+    @Test
+    void includesObjectsThatWereDeletedJustBeforeTheirNamespace() {
+        long began = delete("configmaps/shop/a");
+        update("namespaces/shop", TERMINATING);
+        delete("namespaces/shop");
+
+        assertThat(incident().objectsFirst()).isTrue();
+        assertThat(incident().first().revision()).isEqualTo(began);
+    }
+
+    @Test
+    void listsANamespaceThatHasAController() {
+        update("namespaces/shop", TERMINATING + ", " + controlledBy("tenant"));
+        delete("namespaces/shop");
+
+        assertThat(incident().wholeNamespace()).isTrue();
+    }
+
+    @Test
+    void separatesIncidentsByNamespaceAndByLongPauses() {
+        delete("secrets/shop/a");
+        delete("secrets/lab/a");
+        now = now.plusSeconds(40);
+        delete("secrets/shop/b");
+        now = now.plusSeconds(41);
+        delete("secrets/shop/c");
+
+        assertThat(detector.incidents())
+                .extracting(Incident::selection)
+                .containsExactly(
+                        ObjectSelection.ofNamespace("shop"),
+                        new ObjectSelection("secrets", "lab", "a"),
+                        new ObjectSelection("secrets", "shop", "c"));
+    }
+
+    @Test
+    void groupsADefinitionWithItsResourcesAndTheirDependents() {
+        var definition = "apiextensions.k8s.io/customresourcedefinitions/gadgets.example.com";
+        create("secrets/lab/login", controlledBy("gadget"));
+        update(definition, TERMINATING);
+        delete("example.com/gadgets/lab/a");
+        delete("example.com/gadgets/shop/b");
+        delete(definition);
+        delete("secrets/lab/login");
+
+        assertThat(incident().objects()).hasSize(4);
+        assertThat(incident().selection().arguments())
+                .containsExactly(
+                        "customresourcedefinitions.apiextensions.k8s.io/gadgets.example.com");
+    }
+
+    @Test
+    void leavesOutAPodOfAControllerButListsABarePodThatWasStopped() {
+        create("pods/shop/web-0", controlledBy("set"));
+        delete("pods/shop/web-0");
+        long began = update("pods/shop/bare", TERMINATING);
+        // The kubelet sets this phase after it has stopped the containers.
+        var stopped =
+                yaml("kind: Pod, metadata: {%s}, status: {phase: Failed}".formatted(TERMINATING));
+        change(KeyEvent.Kind.CHANGED, "pods/shop/bare", stopped.toString());
+        delete("pods/shop/bare");
+
+        assertThat(incident().objects()).containsExactly(key("pods/shop/bare"));
+        assertThat(incident().first().revision()).isEqualTo(began);
+        assertThat(detector.routine()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "leases/shop/leader, 0",
+        "events/shop/a, 0",
+        "pods/shop/web-x7k2p, 0",
+        "jobs/shop/report-29451234, 0",
+        "jobs/shop/import-20260102, 1",
+        "pods/shop/web-debug, 1",
+        "secrets/shop/web-x7k2p, 1"
+    })
+    void classifiesAnUnseenObjectByItsKey(String path, int incidents) {
+        delete(path);
+
+        assertThat(detector.incidents()).hasSize(incidents);
+    }
+
+    @Test
+    void leavesOutTheReleaseThatAHelmUpgradeDeletes() {
+        delete("secrets/shop/sh.helm.release.v1.web.v1");
+        create("secrets/shop/sh.helm.release.v1.other.v2", "");
+        assertThat(detector.incidents()).hasSize(1);
+
+        // Helm's Secrets are often encrypted, so the name must suffice.
+        change(
+                KeyEvent.Kind.CREATED,
+                "secrets/shop/sh.helm.release.v1.web.v2",
+                "k8s:enc:kms:v2:a:b");
+
+        assertThat(detector.incidents()).isEmpty();
+    }
+
+    @Test
+    void leavesOutAnObjectThatItsControllerCreatesAgain() {
+        delete("deployments/shop/web");
+        create("deployments/shop/web", controlledBy("operator"));
+
+        assertThat(detector.incidents()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"specs, endpoints", "endpoints, specs"})
+    void listsAServiceWithoutItsEndpoints(String first, String second) {
+        delete("services/" + first + "/shop/web");
+        delete("services/" + second + "/shop/web");
+
+        assertThat(incident().objects()).containsExactly(key("services/specs/shop/web"));
+    }
+
+    @Test
+    void recognizesKubernetesByItsValues() {
+        change(KeyEvent.Kind.CREATED, "hosts/web", "{\"port\": 80}");
+        assertThat(detector.sawKubernetes()).isFalse();
+
+        create("pods/shop/a", "");
+        assertThat(detector.sawKubernetes()).isTrue();
+    }
+
+    private Incident incident() {
+        assertThat(detector.incidents()).hasSize(1);
+        return detector.incidents().getFirst();
+    }
+
+    private void create(String path, String metadata) {
+        change(KeyEvent.Kind.CREATED, path, object(metadata));
+    }
+
+    private long update(String path, String metadata) {
+        return change(KeyEvent.Kind.CHANGED, path, object(metadata));
+    }
+
+    private long delete(String path) {
+        return change(KeyEvent.Kind.DELETED, path, "");
+    }
+
+    private long change(KeyEvent.Kind kind, String path, String text) {
+        var key = ("/registry/" + path).getBytes(UTF_8);
+        var value = text.getBytes(UTF_8);
+        revision++;
+        detector.change(
+                new KeyEvent(
+                        LINEAGE,
+                        revision,
+                        0,
+                        kind,
+                        key,
+                        value,
+                        value.length,
+                        1,
+                        1,
+                        0,
+                        now,
+                        now,
+                        true));
+        return revision;
+    }
+}

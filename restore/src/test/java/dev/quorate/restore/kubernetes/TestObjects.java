@@ -1,0 +1,41 @@
+package dev.quorate.restore.kubernetes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.backup.kubernetes.ObjectKey;
+
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Builds Kubernetes objects and their keys from short texts.
+final class TestObjects {
+
+    static final String TERMINATING = "deletionTimestamp: '2026-01-02T03:04:05Z'";
+
+    private static final JsonMapper JSON = new JsonMapper();
+
+    private TestObjects() {}
+
+    /// @param path an etcd key without `/registry/`
+    static ObjectKey key(String path) {
+        return ObjectKey.parse(("/registry/" + path).getBytes(UTF_8)).orElseThrow();
+    }
+
+    /// Parses the fields of a YAML flow mapping.
+    static ObjectNode yaml(String fields) {
+        return JSON.valueToTree(
+                new Load(LoadSettings.builder().build()).loadFromString("{" + fields + "}"));
+    }
+
+    /// Returns the stored value of an object that has only metadata.
+    static String object(String metadata) {
+        return yaml("apiVersion: v1, kind: Any, metadata: {%s}".formatted(metadata)).toString();
+    }
+
+    static String controlledBy(String uid) {
+        return "ownerReferences: [{uid: %s, controller: true}]".formatted(uid);
+    }
+}
