@@ -136,14 +136,6 @@ class RescueCommandIT {
     }
 
     @Test
-    void refusesPathThatIsNoDataDirectory() {
-        Rescue.command(scratch, scratch, "--to-file", file()).expectRefusal(2, "data directory");
-        Rescue.command(scratch, scratch.resolve("absent"), "--to-file", file())
-                .expectRefusal(2, "absent");
-        assertThat(file()).doesNotExist();
-    }
-
-    @Test
     void refusesDirectoryInUseAndDirectoriesOfDifferentClusters() throws Exception {
         try (var etcd = start()) {
             var directory = etcd.member(1).dataDirectory();

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.nio.file.Path;
@@ -26,16 +27,34 @@ class RescueDamageIT {
     Path scratch;
 
     @ParameterizedTest
-    @CsvSource({
-        "YOUNG, 3.6.16, DB_MISSING",
-        "YOUNG, 3.6.16, DB_LOST_WRITE",
-        "YOUNG, 3.6.16, WAL_TORN",
-        "AGED, 3.6.16, DB_ZERO_PAGES",
-        "YOUNG, 3.4.23, DB_META",
-        "YOUNG, 3.7.3, DB_ROLLBACK"
-    })
-    void recoversFromCommonDamage(Workload workload, String version, Damage kind) throws Exception {
-        recoversFromEachKindOfDamage(workload, version, kind);
+    @EnumSource
+    void recoversFromEachKindOfDamage(Damage kind) throws Exception {
+        expectRecovery(Workload.AGED, "3.6.16", kind);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"YOUNG, DB_MISSING", "YOUNG, DB_ZERO_PAGES", "DEFRAG, DB_BRANCH"})
+    void recoversWithAWholeLogOrWithoutStalePages(Workload workload, Damage kind) throws Exception {
+        expectRecovery(workload, "3.6.16", kind);
+    }
+
+    static Stream<String> otherVersions() {
+        return EtcdTestBinaries.SUPPORTED.stream().filter(version -> !version.startsWith("3.6"));
+    }
+
+    /// Each kind gives the replay another base: a tree without meta pages, an old tree, surviving
+    /// pages, or none.
+    @ParameterizedTest
+    @MethodSource("otherVersions")
+    void readsTheFilesOfEachMinorVersion(String version) throws Exception {
+        for (var kind :
+                List.of(
+                        Damage.DB_META,
+                        Damage.DB_ROLLBACK,
+                        Damage.DB_ZERO_PAGES,
+                        Damage.DB_MISSING)) {
+            expectRecovery(Workload.AGED, version, kind);
+        }
     }
 
     static Stream<Arguments> cases() {
@@ -49,11 +68,15 @@ class RescueDamageIT {
                                                 .map(kind -> arguments(workload, version, kind))));
     }
 
-    @Tag("full")
+    @Tag("explore")
     @ParameterizedTest
     @MethodSource("cases")
-    void recoversFromEachKindOfDamage(Workload workload, String version, Damage kind)
+    void recoversOnEachVersionAndWorkload(Workload workload, String version, Damage kind)
             throws Exception {
+        expectRecovery(workload, version, kind);
+    }
+
+    private void expectRecovery(Workload workload, String version, Damage kind) throws Exception {
         var directory = DamagedDirectory.of(KilledCluster.of(workload, version), scratch, kind);
         var rescue = Rescue.of(directory);
         switch (kind) {

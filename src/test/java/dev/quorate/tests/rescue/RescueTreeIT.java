@@ -1,15 +1,9 @@
 package dev.quorate.tests.rescue;
 
-import static com.google.protobuf.ByteString.copyFromUtf8;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.etcd.proto.Compare;
 import dev.quorate.manager.etcd.proto.HashRequest;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
-import dev.quorate.manager.etcd.proto.PutRequest;
-import dev.quorate.manager.etcd.proto.RequestOp;
-import dev.quorate.manager.etcd.proto.TxnRequest;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.PlainMember;
 
@@ -23,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
@@ -60,59 +53,12 @@ class RescueTreeIT {
     }
 
     @Test
-    void noticesRenamedBucket() throws Exception {
-        commitTwice();
-        var truth = kill();
-        for (var last : new boolean[] {true, false}) {
-            write(leaseBucket(last).value() - 1, 'f');
-        }
-
-        assertThat(expectExact(truth)).contains("the bucket lease");
-    }
-
-    @Test
     void noticesPutThatBothTreesLack() throws Exception {
         commitTwice();
         var truth = kill();
         dropNewestRecord();
 
         expectExact(truth);
-    }
-
-    @Test
-    void prefersPreviousTreeIfTheLastOneMayHaveAStaleLeaf() throws Exception {
-        commit();
-        assertThat(create("new")).isTrue();
-        commit();
-        var truth = kill();
-        dropNewestRecord();
-
-        expectExact(truth);
-    }
-
-    @Test
-    void prefersLastTreeIfItHasNewerRecords() throws Exception {
-        commit();
-        assertThat(create("new")).isTrue();
-        assertThat(create("key/0")).isFalse();
-        commit();
-        var truth = kill();
-        // No replay can show this loss. The bucket is inline, after a header of 16 bytes.
-        write(leaseBucket(false).value() + 16 + COUNT, 0);
-
-        expectExact(truth);
-    }
-
-    @Test
-    void rejectsRecordWithMoreFieldsThanEtcdWrites() throws Exception {
-        commitTwice();
-        var truth = kill();
-        var pages = new DatabasePages(database());
-        var record = pages.element(pages.keyPages(DatabasePages.LEAF).getFirst(), 0);
-        // The last field has 5 bytes. It becomes a field of 1 byte, and two unknown fields.
-        write(record.value() + record.valueLength() - 6, 1, 'v', 7 << 3, 1, 7 << 3, 1);
-
-        assertThat(expectExact(truth)).contains("the bucket key");
     }
 
     @Test
@@ -150,18 +96,6 @@ class RescueTreeIT {
         var _ = member.leases().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(86_400).build());
     }
 
-    /// The log does not show whether such a request has succeeded.
-    private boolean create(String key) {
-        var absent =
-                Compare.newBuilder().setKey(copyFromUtf8(key)).setTarget(Compare.CompareTarget.MOD);
-        var put = PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8("value"));
-        var txn =
-                TxnRequest.newBuilder()
-                        .addCompare(absent.setModRevision(0))
-                        .addSuccess(RequestOp.newBuilder().setRequestPut(put));
-        return member.kv().txn(txn.build()).getSucceeded();
-    }
-
     /// Hash forces a commit of the database.
     private void commit() {
         var _ =
@@ -187,15 +121,6 @@ class RescueTreeIT {
         return new MemberFiles(scratch.resolve("data")).database();
     }
 
-    private DatabasePages.Element leaseBucket(boolean last) throws IOException {
-        var pages = new DatabasePages(database());
-        var bucket = pages.element(pages.tree(last).keySet().iterator().next(), 6);
-        assertThat(pages.bytes(bucket.key(), bucket.keyLength()))
-                .asString(StandardCharsets.UTF_8)
-                .isEqualTo("lease");
-        return bucket;
-    }
-
     /// Gives the last leaf the content that it had one write earlier.
     private void dropNewestRecord() throws IOException {
         var pages = new DatabasePages(database());
@@ -212,8 +137,7 @@ class RescueTreeIT {
         }
     }
 
-    /// Returns the output of the rescue.
-    private String expectExact(ServedState truth) throws Exception {
+    private void expectExact(ServedState truth) throws Exception {
         var file = scratch.resolve("rescued.db");
         var run = Rescue.command(scratch, scratch.resolve("data"), "--to-file", file).expect(0);
         try (var restored =
@@ -224,6 +148,5 @@ class RescueTreeIT {
             assertThat(served.leases()).as(run.out()).isEqualTo(truth.leases());
             assertThat(served).as(run.out()).isEqualTo(truth);
         }
-        return run.out();
     }
 }

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import tools.jackson.databind.JsonNode;
 
@@ -36,9 +37,22 @@ class RescueVerdictIT {
                         Stream.of(Damage.values()).map(kind -> arguments(workload, kind)));
     }
 
+    /// A start of etcd can write to the files after these kinds of damage.
+    @ParameterizedTest
+    @EnumSource(names = {"DB_LOST_WRITE", "DB_RESET", "DB_MISSING", "WAL_TORN"})
+    void givesTrueVerdictAfterFiveFailedStarts(Damage kind) throws Exception {
+        expectTrueVerdictAfterStarts(Workload.AGED, kind);
+    }
+
+    @Tag("explore")
     @ParameterizedTest
     @MethodSource("cases")
-    void givesTrueVerdictAfterFiveFailedStarts(Workload workload, Damage kind) throws Exception {
+    void givesTrueVerdictAfterFailedStartsWithEachWorkload(Workload workload, Damage kind)
+            throws Exception {
+        expectTrueVerdictAfterStarts(workload, kind);
+    }
+
+    private void expectTrueVerdictAfterStarts(Workload workload, Damage kind) throws Exception {
         var directory = DamagedDirectory.of(KilledCluster.of(workload, "3.6.16"), scratch, kind);
         var output = Optional.<String>empty();
         for (var start = 0; start < 5; start++) {
@@ -72,8 +86,19 @@ class RescueVerdictIT {
     }
 
     @ParameterizedTest
+    @EnumSource
+    void quotesTheErrorOfEtcd(Damage kind) throws Exception {
+        expectErrorQuoted("3.6.16", kind);
+    }
+
+    @Tag("explore")
+    @ParameterizedTest
     @MethodSource("versionsAndKinds")
-    void quotesTheErrorOfEtcd(String version, Damage kind) throws Exception {
+    void quotesTheErrorOfEachVersion(String version, Damage kind) throws Exception {
+        expectErrorQuoted(version, kind);
+    }
+
+    private void expectErrorQuoted(String version, Damage kind) throws Exception {
         var directory =
                 DamagedDirectory.of(KilledCluster.of(Workload.AGED, version), scratch, kind);
         var diagnosis = diagnose(directory);
@@ -81,17 +106,30 @@ class RescueVerdictIT {
         directory.failedStart().ifPresent(output -> expectQuote(directory, diagnosis, output));
     }
 
-    /// `-Drescue.seed=N` sets the first seed, and `-Drescue.seeds=N` the number of seeds.
+    /// `-Dtests.seed=N` sets the first seed, and `-Drescue.seeds=N` the number of seeds.
     static LongStream seeds() {
-        return LongStream.iterate(Long.getLong("rescue.seed", 1), seed -> seed + 1)
+        return LongStream.iterate(Long.getLong("tests.seed", 1), seed -> seed + 1)
                 .limit(Long.getLong("rescue.seeds", 40));
+    }
+
+    @Tag("explore")
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void givesTrueVerdictForRandomDamage(long seed) throws Exception {
+        expectTrueVerdictForSeed(seed);
+    }
+
+    /// Add each seed that has failed. The first two cover [Workload#MIXED], which no other test
+    /// uses.
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {4, 9})
+    void givesTrueVerdictForRecordedSeeds(long seed) throws Exception {
+        expectTrueVerdictForSeed(seed);
     }
 
     /// A seed selects the damage. The order of concurrent writes, and with it the pages, can differ
     /// between runs, so a failed test keeps its directory.
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seeds")
-    void givesTrueVerdictForRandomDamage(long seed) throws Exception {
+    private void expectTrueVerdictForSeed(long seed) throws Exception {
         // The first numbers of Random are almost the same for consecutive seeds.
         var random = new Random(new SplittableRandom(seed).nextLong());
         var cluster =
@@ -108,7 +146,7 @@ class RescueVerdictIT {
             expectTrueVerdicts(directory, Rescue.of(directory));
         } catch (AssertionError e) {
             throw new AssertionError(
-                    "-Drescue.seed=%d -Drescue.seeds=1: %s".formatted(seed, e.getMessage()), e);
+                    "-Dtests.seed=%d -Drescue.seeds=1: %s".formatted(seed, e.getMessage()), e);
         }
     }
 

@@ -19,6 +19,7 @@ public final class SnapshotBuilder {
     private boolean inlineKeys;
     private boolean freelist;
     private int freePages;
+    private long previousRoot;
 
     /// A record of a bucket.
     ///
@@ -116,20 +117,32 @@ public final class SnapshotBuilder {
         return record("meta", "finishedCompactRev", revision(finished, 0));
     }
 
+    /// Writes the present contents as an earlier commit. The older meta page refers to the last
+    /// such commit, and no meta page to those before it.
+    public SnapshotBuilder commit() {
+        previousRoot = root();
+        return this;
+    }
+
     public SnapshotBytes build() {
-        pages.add(new byte[pageBytes]);
-        pages.add(new byte[pageBytes]);
-        var roots = new ArrayList<Record>();
-        buckets.forEach((name, records) ->
-                roots.add(new Record(utf8(name), bucket(name, List.copyOf(records.values())), 1)));
-        long root = leaf(roots);
+        long root = root();
         long freelistPage = freelist ? freelistPage() : -1;
-        for (int i = 0; i < 2; i++) {
-            meta(i, root, freelistPage);
-        }
+        meta(0, root, freelistPage);
+        meta(1, previousRoot == 0 ? root : previousRoot, freelistPage);
         var file = new ByteArrayOutputStream();
         pages.forEach(file::writeBytes);
         return new SnapshotBytes(file.toByteArray(), pageBytes).appendTrailer();
+    }
+
+    private long root() {
+        if (pages.isEmpty()) {
+            pages.add(new byte[pageBytes]);
+            pages.add(new byte[pageBytes]);
+        }
+        var roots = new ArrayList<Record>();
+        buckets.forEach((name, records) ->
+                roots.add(new Record(utf8(name), bucket(name, List.copyOf(records.values())), 1)));
+        return leaf(roots);
     }
 
     private byte[] bucket(String name, List<Record> records) {
