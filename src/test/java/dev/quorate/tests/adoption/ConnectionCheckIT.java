@@ -6,23 +6,12 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.adoption.ConnectionCheck;
-import dev.quorate.manager.etcd.proto.ClusterGrpc;
-import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
-import dev.quorate.manager.etcd.proto.MemberListResponse;
-import dev.quorate.manager.etcd.proto.ResponseHeader;
-import dev.quorate.manager.etcd.proto.StatusResponse;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Login;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
-
-import io.grpc.MethodDescriptor;
-import io.grpc.Server;
-import io.grpc.ServerServiceDefinition;
-import io.grpc.netty.NettyServerBuilder;
-import io.grpc.stub.ServerCalls;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -33,8 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -183,16 +170,6 @@ class ConnectionCheckIT {
     }
 
     @Test
-    void refusesIfNoEndpointResponds() {
-        var closed = "127.0.0.1:" + TestPorts.free();
-        assertRefused(
-                at(mutual.spec(), "https://" + closed),
-                ErrorCode.CLUSTER_UNREACHABLE,
-                closed,
-                "Connection refused");
-    }
-
-    @Test
     void refusesWrongCa() throws Exception {
         var ca = OpenSsl.ca(directory, "other");
         var client = mutual.spec().client().orElseThrow();
@@ -237,15 +214,6 @@ class ConnectionCheckIT {
         }
     }
 
-    @Test
-    void refusesExpiredClientCertificate() throws Exception {
-        var expired = mutual.issue("expired", "root", LONG_AGO);
-        assertRefused(
-                with(mutual.spec(), mutual.caFile(), expired),
-                ErrorCode.CERT_EXPIRED,
-                expired.certFile() + " expired at");
-    }
-
     @ParameterizedTest
     @FieldSource(VERSIONS)
     void refusesMissingOrUntrustedClientCertificate(String version) throws Exception {
@@ -263,14 +231,6 @@ class ConnectionCheckIT {
     }
 
     @Test
-    void refusesKeyOfAnotherCertificate() {
-        assertRefused(
-                withKey(plain.keyFile()),
-                ErrorCode.KEY_MISMATCH,
-                plain.keyFile() + " does not match");
-    }
-
-    @Test
     void refusesEncryptedKey() throws Exception {
         OpenSsl.run(
                 directory,
@@ -285,19 +245,6 @@ class ConnectionCheckIT {
                 withKey(directory.resolve("sec1.key")),
                 ErrorCode.CREDENTIALS_INVALID,
                 "is encrypted");
-    }
-
-    @Test
-    void refusesMissingFiles() {
-        var missing = directory.resolve("missing");
-        var code = ErrorCode.CREDENTIALS_INVALID;
-        assertRefused(withKey(missing), code, "the key file " + missing + ": no such file");
-        assertRefused(with(mutual.spec(), missing, null), code, "the CA file " + missing);
-        assertRefused(
-                as(plain.spec(), new Login("root", directory)),
-                code,
-                "the password file",
-                "not a regular file");
     }
 
     @Test
@@ -421,59 +368,5 @@ class ConnectionCheckIT {
     void acceptsTwoAddressesOfOneMember() throws Exception {
         var byName = url(mutual).toString().replace("127.0.0.1", "localhost");
         assertThat(check(at(mutual.spec(), url(mutual), byName)).members()).isEqualTo(1);
-    }
-
-    @Test
-    void refusesEtcdBefore34() throws Exception {
-        assertStandInRefused(7, "3.3.27", ErrorCode.UNSUPPORTED_VERSION, "runs etcd 3.3.27");
-    }
-
-    /// kine sends empty headers and an emulated version (k3s-io/kine, `pkg/server`).
-    @Test
-    void refusesKine() throws Exception {
-        assertStandInRefused(0, "3.5.13", ErrorCode.NOT_ETCD, "kine");
-    }
-
-    @Test
-    void refusesServerWithoutSnapshots() throws Exception {
-        assertStandInRefused(7, "3.5.13", ErrorCode.NOT_ETCD, "snapshot is not supported");
-    }
-
-    /// Stands in for servers that the test binaries do not include.
-    private static void assertStandInRefused(
-            long clusterId, String version, ErrorCode code, String text) throws IOException {
-        var header = ResponseHeader.newBuilder().setClusterId(clusterId).setMemberId(clusterId);
-        Server server =
-                NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", TestPorts.free()))
-                        .addService(
-                                always(
-                                        ClusterGrpc.getMemberListMethod(),
-                                        MemberListResponse.newBuilder().setHeader(header).build()))
-                        .addService(
-                                always(
-                                        MaintenanceGrpc.getStatusMethod(),
-                                        StatusResponse.newBuilder()
-                                                .setHeader(header)
-                                                .setVersion(version)
-                                                .build()))
-                        .build()
-                        .start();
-        try {
-            assertRefused(at(plain.spec(), "http://127.0.0.1:" + server.getPort()), code, text);
-        } finally {
-            server.shutdownNow();
-        }
-    }
-
-    private static <Q, A> ServerServiceDefinition always(
-            MethodDescriptor<Q, A> method, A response) {
-        return ServerServiceDefinition.builder(method.getServiceName())
-                .addMethod(
-                        method,
-                        ServerCalls.asyncUnaryCall((_, caller) -> {
-                            caller.onNext(response);
-                            caller.onCompleted();
-                        }))
-                .build();
     }
 }

@@ -1,0 +1,325 @@
+package dev.quorate.app.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Tests discovery with the files of installers. Each test has its own root directory and `proc`.
+class EtcdDiscoveryTest {
+
+    private static final String KUBEADM_PKI = "/etc/kubernetes/pki/etcd/";
+    private static final String KUBESPRAY_PKI = "/etc/ssl/etcd/ssl/";
+
+    private static String certificatePem;
+
+    @TempDir Path root;
+    @TempDir Path work;
+
+    @BeforeAll
+    static void issueCertificate(@TempDir Path directory) throws Exception {
+        certificatePem =
+                Files.readString(
+                        TestCertificates.issue(directory, "server", Instant.now()).certFile());
+    }
+
+    @Test
+    void ignoresAProcessOfAnotherLoginAccount() throws Exception {
+        var process = Files.createDirectories(root.resolve("proc/4711"));
+        Files.writeString(process.resolve("cmdline"), "etcd\0");
+        Files.writeString(process.resolve("status"), "Name:\tetcd\nUid:\t54321\t0\t0\t0\n");
+        assertThatThrownBy(this::discover)
+                .hasMessageContaining("found no etcd")
+                .hasMessageContaining("belongs to another user's login account");
+    }
+
+    @Test
+    void findsKubeadmByManifestAndByProcess() throws Exception {
+        var command = installKubeadm();
+        assertFinds(
+                Installation.KUBEADM,
+                KUBEADM_PKI,
+                "ca.crt",
+                "healthcheck-client.crt",
+                "healthcheck-client.key");
+        assertThat(discover().source()).endsWith("etcd.yaml (kubeadm static pod)");
+
+        process(812, "", command);
+        process(813, "", "etcd grpc-proxy start");
+        process(814, "", "kube-apiserver --etcd-servers=https://127.0.0.1:2379");
+        assertFinds(
+                Installation.KUBEADM,
+                KUBEADM_PKI,
+                "ca.crt",
+                "healthcheck-client.crt",
+                "healthcheck-client.key");
+        assertThat(discover().source()).isEqualTo("etcd process 812 (kubeadm static pod)");
+    }
+
+    @Test
+    void findsKubesprayAndMentionsItsEventsCluster() throws Exception {
+        certificates(
+                KUBESPRAY_PKI,
+                "ca.pem",
+                "member-n1.pem",
+                "member-n1-key.pem",
+                "admin-n1.pem",
+                "admin-n1-key.pem");
+        var variables =
+                """
+                ETCD_LISTEN_CLIENT_URLS=https://192.0.2.11:2379,https://127.0.0.1:2379
+                ETCD_TRUSTED_CA_FILE=PKIca.pem
+                ETCD_CERT_FILE=PKImember-n1.pem
+                ETCD_KEY_FILE=PKImember-n1-key.pem
+                """
+                        .replace("PKI", KUBESPRAY_PKI);
+        write("/etc/etcd.env", variables);
+        assertFinds(
+                Installation.KUBESPRAY,
+                KUBESPRAY_PKI,
+                "ca.pem",
+                "admin-n1.pem",
+                "admin-n1-key.pem");
+
+        process(700, variables.replace("2379", "2383"), "/usr/local/bin/etcd");
+        process(701, variables, "/usr/local/bin/etcd");
+        assertFinds(
+                Installation.KUBESPRAY,
+                KUBESPRAY_PKI,
+                "ca.pem",
+                "admin-n1.pem",
+                "admin-n1-key.pem");
+        assertThat(discover().notes())
+                .singleElement()
+                .asString()
+                .contains("etcd process 700", "--endpoints https://127.0.0.1:2383 --cacert");
+    }
+
+    @Test
+    void findsK3sButRefusesItsSqliteStore() throws Exception {
+        var server = installRancher("k3s");
+        write(server + "db/state.db", "");
+        var error = catchThrowableOfType(OperatorException.class, this::discover);
+        assertThat(error).hasMessageContainingAll("k3s", "SQLite");
+        assertThat(error.code()).isEqualTo(ErrorCode.NOT_ETCD);
+
+        write(server + "db/etcd/member/snap/db", "");
+        assertFinds(
+                Installation.K3S,
+                server + "tls/etcd/",
+                "server-ca.crt",
+                "client.crt",
+                "client.key");
+    }
+
+    @Test
+    void findsRke2ByFilesAndByProcess() throws Exception {
+        var server = installRancher("rke2");
+        write(server + "db/etcd/member/snap/db", "");
+        assertFinds(
+                Installation.RKE2,
+                server + "tls/etcd/",
+                "server-ca.crt",
+                "client.crt",
+                "client.key");
+
+        write(
+                server + "db/etcd/config",
+                """
+                client-transport-security:
+                  cert-file: TLS/server-client.crt
+                  client-cert-auth: true
+                  key-file: TLS/server-client.key
+                  trusted-ca-file: TLS/server-ca.crt
+                listen-client-http-urls: https://127.0.0.1:2382
+                listen-client-urls: https://127.0.0.1:2379,https://192.0.2.11:2379
+                peer-transport-security:
+                  trusted-ca-file: TLS/peer-ca.crt
+                """
+                        .replace("TLS", server + "tls/etcd"));
+        process(900, "", "etcd --config-file=" + server + "db/etcd/config");
+        assertFinds(
+                Installation.RKE2,
+                server + "tls/etcd/",
+                "server-ca.crt",
+                "client.crt",
+                "client.key");
+        assertThat(discover().source()).isEqualTo("etcd process 900 (RKE2)");
+    }
+
+    @Test
+    void findsDebianPackage() throws Exception {
+        write("/etc/default/etcd", "# ETCD_LISTEN_CLIENT_URLS=\"http://localhost:1\"\n");
+        assertThat(discover().spec().endpoints())
+                .containsExactly(URI.create("http://localhost:2379"));
+
+        write(
+                "/etc/default/etcd",
+                "ETCD_LISTEN_CLIENT_URLS=\"unix://etcd:0,http://0.0.0.0:4001\"\n");
+        assertThat(discover().spec().endpoints())
+                .containsExactly(URI.create("http://127.0.0.1:4001"));
+
+        process(300, "ETCD_NAME=n1", "/usr/bin/etcd");
+        assertThat(discover().source()).isEqualTo("etcd process 300 (Debian package)");
+        assertThat(discover().spec().installation()).isEqualTo(Installation.DEBIAN);
+    }
+
+    @Test
+    void fallsBackToServerCertificateAndSaysSo() throws Exception {
+        certificates("/etc/etcd/tls/", "ca.crt", "server.crt", "server.key");
+        process(
+                300,
+                "",
+                "etcd --listen-client-urls=https://0.0.0.0:2379"
+                    + " --cert-file=/etc/etcd/tls/server.crt --key-file=/etc/etcd/tls/server.key"
+                    + " --client-cert-auth");
+
+        assertFinds(Installation.OTHER, "/etc/etcd/tls/", "ca.crt", "server.crt", "server.key");
+        assertThat(discover().notes()).singleElement().asString().contains("the server's is used");
+    }
+
+    @Test
+    void recordsTheUnitOnlyOfAServicesMainProcess() throws Exception {
+        process(812, "SYSTEMD_EXEC_PID=812", "/opt/etcd --name a");
+        write("/proc/812/status", "Name:\tetcd\nPPid:\t1\nUid:\t0\t0\t0\t0\n");
+        write("/proc/812/cgroup", "0::/system.slice/system-store.slice/store@main.service\n");
+        assertThat(discover().spec().installation()).isEqualTo(Installation.SYSTEMD);
+        assertThat(discover().spec().unit()).contains("store@main.service");
+
+        write("/proc/812/environ", "SYSTEMD_EXEC_PID=81");
+        assertThat(discover().spec().installation()).isEqualTo(Installation.OTHER);
+        assertThat(discover().spec().unit()).isEmpty();
+    }
+
+    @Test
+    void refusesIfNothingIsFound() {
+        var error = catchThrowableOfType(OperatorException.class, this::discover);
+        assertThat(error.code()).isEqualTo(ErrorCode.DISCOVERY_FAILED);
+        assertThat(error.remedy()).contains("--endpoints");
+    }
+
+    @Test
+    void flagsOverrideSingleDiscoveredValues() throws Exception {
+        installKubeadm();
+        var flags =
+                new ConnectionSettings.Flags(
+                        Optional.of("n1:2379"),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of("root"),
+                        Optional.empty(),
+                        Optional.of(discover()));
+        var variables =
+                Map.of("ETCDCTL_CACERT", "/of/another/cluster", "ETCDCTL_PASSWORD", "secret");
+
+        var resolved = ConnectionSettings.resolve(flags, variables, work.resolve("password"));
+
+        var found = discover();
+        assertThat(resolved.spec())
+                .isEqualTo(
+                        new ExternalSpec(
+                                List.of(URI.create("https://n1:2379")),
+                                found.spec().caFile(),
+                                found.spec().client(),
+                                Optional.of(
+                                        new ExternalSpec.Login("root", work.resolve("password"))),
+                                Installation.KUBEADM));
+        assertThat(resolved.source()).contains(found.source() + ", ETCDCTL_PASSWORD");
+    }
+
+    private String installKubeadm() throws IOException {
+        certificates(
+                KUBEADM_PKI,
+                "ca.crt",
+                "server.crt",
+                "server.key",
+                "healthcheck-client.crt",
+                "healthcheck-client.key");
+        var command =
+                "etcd --listen-client-urls=https://127.0.0.1:2379,https://192.0.2.11:2379 --client-cert-auth=true --cert-file=PKIserver.crt --key-file=PKIserver.key --trusted-ca-file=PKIca.crt"
+                        .replace("PKI", KUBEADM_PKI);
+        write(
+                "/etc/kubernetes/manifests/etcd.yaml",
+                "spec:\n  containers:\n  - command:\n    - "
+                        + command.replace(" ", "\n    - ")
+                        + "\n    name: etcd\n");
+        return command;
+    }
+
+    private String installRancher(String name) throws IOException {
+        var server = "/var/lib/rancher/" + name + "/server/";
+        certificates(
+                server + "tls/etcd/",
+                "server-ca.crt",
+                "server-client.crt",
+                "server-client.key",
+                "client.crt",
+                "client.key");
+        write(server + "db/etcd/name", "n1");
+        return server;
+    }
+
+    private void assertFinds(
+            Installation installation,
+            String directory,
+            String ca,
+            String certificate,
+            String key) {
+        assertThat(discover().spec())
+                .isEqualTo(
+                        new ExternalSpec(
+                                List.of(URI.create("https://127.0.0.1:2379")),
+                                Optional.of(file(directory + ca)),
+                                Optional.of(
+                                        new ClientCertificate(
+                                                file(directory + certificate),
+                                                file(directory + key))),
+                                Optional.empty(),
+                                installation));
+    }
+
+    private Path file(String path) {
+        return root.resolve(path.substring(1));
+    }
+
+    private Path write(String path, String text) throws IOException {
+        Files.createDirectories(file(path).resolveSibling(""));
+        return Files.writeString(file(path), text);
+    }
+
+    private void certificates(String directory, String... names) throws IOException {
+        for (var name : names) {
+            write(directory + name, certificatePem);
+        }
+    }
+
+    private void process(int pid, String environment, String command) throws IOException {
+        write("/proc/" + pid + "/cmdline", command.replace(' ', '\0') + "\0");
+        write("/proc/" + pid + "/status", "Uid:\t0\t0\t0\t0\n");
+        write("/proc/" + pid + "/environ", environment.replace('\n', '\0'));
+        Files.createSymbolicLink(file("/proc/" + pid + "/root"), root);
+    }
+
+    private EtcdDiscovery.Found discover() {
+        return new EtcdDiscovery(root).discover();
+    }
+}
