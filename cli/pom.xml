@@ -155,6 +155,14 @@
                     <type>test-jar</type>
                     <scope>test</scope>
                 </dependency>
+                <!-- Snapshot files for tests. -->
+                <dependency>
+                    <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-backup</artifactId>
+                    <version>${project.version}</version>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
                 <!-- A state directory and sample records for tests. -->
                 <dependency>
                     <groupId>dev.quorate</groupId>

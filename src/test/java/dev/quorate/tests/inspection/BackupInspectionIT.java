@@ -195,11 +195,4 @@ class BackupInspectionIT {
         assertThat(contents.path("largest").get(0).path("key").asString())
                 .startsWith("/registry/configmaps/");
     }
-
-    @Test
-    void refusesTimeWithoutZone() {
-        fixture.quorate
-                .run("backup", "log", "-c", ArchivedCluster.NAME, "--since", "2026-01-02T03:04:05")
-                .expectRefusal(2, "has no time zone");
-    }
 }

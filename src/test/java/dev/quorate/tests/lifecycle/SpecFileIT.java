@@ -78,6 +78,15 @@ class SpecFileIT {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"plan", "apply"})
+    void rejectsUnknownFlag(String verb) throws IOException {
+        var misspelled = file(ENCRYPTED + "  etcd: {flags: {snapshot-cuont: 10000}}\n");
+
+        QUORATE.run("cluster", verb, "-c", "short", "-f", misspelled)
+                .expectRefusal(2, ":11:18: ", "did you mean snapshot-count?");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"store", "state/store"})
     void warnsIfAnEarlierClusterOfTheSameNameHasBackupsInTheStore(
             String path, @TempDir Path directory) throws IOException {

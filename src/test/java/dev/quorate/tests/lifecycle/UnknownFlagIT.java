@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.InProcessCli;
 
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,25 +44,6 @@ class UnknownFlagIT {
                             "etcd %s has no flag %s".formatted(version, flag),
                             remedy);
             assertThat(stateRoot).doesNotExist();
-        }
-    }
-
-    @Test
-    void planAndApplyRejectUnknownFlag() throws IOException {
-        var stateRoot = new InProcessCli(directory.resolve("home"));
-        stateRoot.succeed(
-                "cluster", "create", "dev", "-f", writeSpec("3.6.16", "snapshot-count").toString());
-        try {
-            var file = writeSpec("3.6.16", "snapshot-cuont");
-
-            for (var verb : new String[] {"plan", "apply"}) {
-                var refused = stateRoot.run("cluster", verb, "-c", "dev", "-f", file.toString());
-
-                assertThat(refused.exitCode()).isEqualTo(2);
-                assertThat(refused.err()).contains(":15:7: ", "did you mean snapshot-count?");
-            }
-        } finally {
-            stateRoot.succeed("cluster", "destroy", "dev", "--confirm", "dev");
         }
     }
 

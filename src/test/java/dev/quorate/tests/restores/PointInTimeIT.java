@@ -38,7 +38,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 
 /// Restores many revisions of an archived cluster through the CLI, and compares each result key by
 /// key with the cluster's data at that revision.
@@ -212,20 +211,6 @@ class PointInTimeIT {
     }
 
     @Test
-    void refusesTimeWithoutZoneAndSuggestsZones() {
-        var refused =
-                restore(
-                        bench,
-                        "plan",
-                        "--to-time",
-                        "2026-01-02T03:04:05",
-                        "--to-file",
-                        root.resolve("no.db").toString());
-
-        assertThat(refused.expect(2).err()).contains("has no time zone", "2026-01-02T03:04:05Z");
-    }
-
-    @Test
     void beforeDeleteRestoresDeletedKey(@TempDir Path files) throws Exception {
         var file = files.resolve("before.db");
 
@@ -370,16 +355,6 @@ class PointInTimeIT {
                         assertThat(refusal.code())
                                 .isEqualTo(ErrorCode.ARCHIVE_CONTRADICTS_CLUSTER));
         assertThat(target).doesNotExist();
-    }
-
-    @Test
-    void divergentMemberDoesNotBlockRestore(@TempDir Path files) throws Exception {
-        var store =
-                rebuild(
-                        files.resolve("right.db"),
-                        marks -> Stream.concat(marks.stream(), divergent(marks).stream()).toList());
-
-        assertThat(store.sample()).isPresent();
     }
 
     /// @param transform transforms the HashKV samples of each segment

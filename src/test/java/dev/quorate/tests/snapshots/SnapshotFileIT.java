@@ -2,13 +2,11 @@ package dev.quorate.tests.snapshots;
 
 import static dev.quorate.tests.snapshots.SnapshotFiles.KEYS;
 import static dev.quorate.tests.snapshots.SnapshotFiles.REVISION;
-import static dev.quorate.tests.snapshots.SnapshotFiles.TEXT;
 import static dev.quorate.tests.snapshots.SnapshotFiles.VALUE;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
+import dev.quorate.backup.foreign.TestPackaging;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -87,15 +85,14 @@ class SnapshotFileIT {
     }
 
     private String packed(String form, Path snapshot) throws IOException {
-        return write(SnapshotFiles.pack(form, Files.readAllBytes(snapshot)));
+        return write(TestPackaging.pack(form, Files.readAllBytes(snapshot)));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"plain", "gzip", "zstd", "k3s", "rke1", "k0s"})
-    void verifiesEachFormat(String form) throws Exception {
+    @Test
+    void verifiesSavedAndCopiedFiles() throws Exception {
         for (var version : List.of(OLD, NEW)) {
             for (var file : List.of(files(version).saved(), files(version).copied())) {
-                var result = snapshot("verify", packed(form, file), "-o", "json").expect(0).json();
+                var result = snapshot("verify", file.toString(), "-o", "json").expect(0).json();
 
                 assertThat(result.path("revision").asLong()).isEqualTo(REVISION);
                 assertThat(result.path("keys").asLong()).isEqualTo(KEYS);
@@ -106,15 +103,6 @@ class SnapshotFileIT {
                         .isEqualTo(file.equals(files(version).saved()));
             }
         }
-    }
-
-    @Test
-    void saysWhenOnlyTheStructureWasChecked() throws Exception {
-        assertThat(snapshot("verify", current.copied().toString()).expect(0).out())
-                .contains(NO_CHECKSUM);
-        assertThat(snapshot("verify", current.saved().toString()).expect(0).out())
-                .contains("checksum and structure")
-                .doesNotContain(NO_CHECKSUM);
     }
 
     @ParameterizedTest
@@ -129,112 +117,6 @@ class SnapshotFileIT {
                         "1 user",
                         "/app/")
                 .doesNotContain(VALUE);
-    }
-
-    @Test
-    void reportsWhereASnapshotIsDamaged() throws Exception {
-        var intact = Files.readAllBytes(current.saved());
-        var changed =
-                new String(intact, ISO_8859_1)
-                        .replace(VALUE, VALUE.replace('v', 'w'))
-                        .getBytes(ISO_8859_1);
-        var firstPageLost = intact.clone();
-        Arrays.fill(firstPageLost, 0, 512, (byte) 0);
-        int trailer = intact.length - 32;
-
-        snapshot("verify", write(changed))
-                .expectRefusal(13, "damaged at byte %d: checksum mismatch".formatted(trailer));
-        snapshot("show", write(SnapshotFiles.pack("k3s", changed)))
-                .expectRefusal(13, "at byte %d of the unpacked snapshot".formatted(trailer));
-        snapshot("verify", write(SnapshotFiles.pack("k0s", firstPageLost)))
-                .expectRefusal(13, "at byte 0 of the unpacked snapshot: meta page 0");
-        snapshot("verify", write(Arrays.copyOf(intact, 10_000)))
-                .expectRefusal(13, "damaged at byte 10000");
-    }
-
-    @Test
-    void findsDamagedPagesWithoutAChecksum() throws Exception {
-        var bytes = Files.readAllBytes(current.copied());
-        Arrays.fill(bytes, 2 * 4096, bytes.length, (byte) 0);
-
-        var refused =
-                snapshot("verify", write(bytes), "-o", "json").expectRefusal(13, "damaged at byte");
-
-        assertThat(refused.json().findValue("offset").asLong())
-                .isBetween(2L * 4096, (long) bytes.length);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"gzip", "zstd", "k3s", "k0s"})
-    void reportsTruncatedPackaging(String form) throws Exception {
-        var whole = SnapshotFiles.pack(form, Files.readAllBytes(current.saved()));
-
-        snapshot("verify", write(Arrays.copyOf(whole, whole.length / 2)))
-                .expectRefusal(
-                        13,
-                        "damaged at or before byte %d: cannot unpack".formatted(whole.length / 2));
-    }
-
-    @Test
-    void checksTheCompressionChecksumAfterTheLastEntry() throws Exception {
-        var bytes = SnapshotFiles.pack("k0s", Files.readAllBytes(current.copied()));
-        bytes[bytes.length - 8] ^= 1;
-
-        snapshot("verify", write(bytes)).expectRefusal(13, "Corrupt GZIP trailer");
-    }
-
-    @Test
-    void rejectsFilesThatAreNotSnapshots() throws Exception {
-        var otherProgram =
-                new String(Files.readAllBytes(current.copied()), ISO_8859_1)
-                        .replace("key", "kex")
-                        .replace("meta", "metb")
-                        .getBytes(ISO_8859_1);
-
-        for (var content :
-                List.of(
-                        new byte[0],
-                        TEXT,
-                        otherProgram,
-                        SnapshotFiles.gzip(TEXT),
-                        SnapshotFiles.pack("k3s", TEXT),
-                        SnapshotFiles.pack("k0s", TEXT))) {
-            snapshot("verify", write(content)).expectRefusal(2, "is not an etcd snapshot");
-        }
-        snapshot("verify", directory.toString()).expectRefusal(2, "is a directory");
-        snapshot("verify", directory.resolve("missing").toString())
-                .expectRefusal(5, "does not exist");
-    }
-
-    @Test
-    void refusesToChooseAmongSeveralSnapshots() throws Exception {
-        var bytes = Files.readAllBytes(current.saved());
-
-        snapshot(
-                        "verify",
-                        write(
-                                SnapshotFiles.zip(
-                                        List.of(Map.entry("a", bytes), Map.entry("b", bytes)))))
-                .expectRefusal(2, "several databases (a and b)");
-    }
-
-    @Test
-    void neverUsesEntryNamesAsPaths() throws Exception {
-        var escaped = directory.resolve("escaped");
-
-        for (var name : List.of("../../escaped", escaped.toString())) {
-            snapshot(
-                            "verify",
-                            write(
-                                    SnapshotFiles.zip(
-                                            List.of(
-                                                    Map.entry(
-                                                            name,
-                                                            Files.readAllBytes(current.saved()))))))
-                    .expect(0);
-        }
-
-        assertThat(escaped).doesNotExist();
     }
 
     @ParameterizedTest
@@ -265,7 +147,7 @@ class SnapshotFileIT {
     void restoresNothingFromADamagedFile() throws Exception {
         var file =
                 write(
-                        SnapshotFiles.gzip(
+                        TestPackaging.gzip(
                                 Arrays.copyOf(Files.readAllBytes(current.saved()), 10_000)));
 
         quorate.run("restore", "run", "--from-file", file, "--as", "copy", "--local", "1", "--yes")

@@ -1,25 +1,13 @@
 package dev.quorate.tests.snapshots;
 
-import com.github.luben.zstd.Zstd;
-
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
-import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
-import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
-
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.zip.GZIPOutputStream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipOutputStream;
 
-/// Snapshot files of a real etcd, and the packaging that other tools put around them.
+/// Snapshot files of a real etcd.
 ///
 /// @param saved the output of `etcdctl snapshot save`
 /// @param copied a copy of `member/snap/db`, made while the member was running
@@ -29,7 +17,6 @@ record SnapshotFiles(Path saved, Path copied, Path withAuth) {
     static final long REVISION = 4;
     static final String VALUE = "value-from-the-file";
     static final String PASSWORD = "secret";
-    static final byte[] TEXT = "not a snapshot\n".repeat(1000).getBytes(StandardCharsets.US_ASCII);
 
     static SnapshotFiles of(String version, Path directory)
             throws IOException, InterruptedException {
@@ -60,61 +47,5 @@ record SnapshotFiles(Path saved, Path copied, Path withAuth) {
                     files.withAuth.toString());
         }
         return files;
-    }
-
-    /// Packs a snapshot as the named tool does.
-    static byte[] pack(String form, byte[] snapshot) throws IOException {
-        return switch (form) {
-            case "plain" -> snapshot;
-            case "gzip" -> gzip(snapshot);
-            case "zstd" -> Zstd.compress(snapshot);
-            case "k3s" -> zip(List.of(Map.entry("etcd-snapshot-node1-1767323045", snapshot)));
-            case "rke1" ->
-                    zip(
-                            List.of(
-                                    Map.entry("backup/2026-01-02_etcd", snapshot),
-                                    Map.entry("etc/kubernetes/2026-01-02_etcd.rkestate", TEXT)));
-            case "k0s" ->
-                    gzip(
-                            tar(
-                                    List.of(
-                                            Map.entry("pki/ca.key", TEXT),
-                                            Map.entry("etcd-snapshot.db", snapshot),
-                                            Map.entry("k0s.yaml", TEXT))));
-            default -> throw new IllegalArgumentException(form);
-        };
-    }
-
-    static byte[] gzip(byte[] content) throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        try (var out = new GZIPOutputStream(bytes)) {
-            out.write(content);
-        }
-        return bytes.toByteArray();
-    }
-
-    static byte[] zip(List<Map.Entry<String, byte[]>> entries) throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        try (var out = new ZipOutputStream(bytes)) {
-            for (var entry : entries) {
-                out.putNextEntry(new ZipEntry(entry.getKey()));
-                out.write(entry.getValue());
-            }
-        }
-        return bytes.toByteArray();
-    }
-
-    static byte[] tar(List<Map.Entry<String, byte[]>> entries) throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        try (var out = new TarArchiveOutputStream(bytes)) {
-            for (var entry : entries) {
-                var header = new TarArchiveEntry(entry.getKey());
-                header.setSize(entry.getValue().length);
-                out.putArchiveEntry(header);
-                out.write(entry.getValue());
-                out.closeArchiveEntry();
-            }
-        }
-        return bytes.toByteArray();
     }
 }

@@ -3,11 +3,16 @@ package dev.quorate.cli.option;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.quorate.cli.Shell;
+
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
 
@@ -41,6 +46,16 @@ class TimePointTest {
                 .withMessageContaining("2026-01-02T03:04:05Z")
                 .withMessageContaining("2026-01-02T03:04:05+01:00")
                 .withMessageContaining("Europe/Berlin");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"restore plan -c dev --to-time", "backup log -c dev --since"})
+    void commandsRefuseTimeWithoutZone(String command, @TempDir Path directory) throws IOException {
+        var shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+
+        shell.run((command + " 2026-01-02T03:04:05").split(" "))
+                .expectRefusal(2, "has no time zone", "2026-01-02T03:04:05Z");
     }
 
     @Test

@@ -1,21 +1,22 @@
-package dev.quorate.tests.kubernetes;
+package dev.quorate.cli.kube;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.Etcdctl;
-import dev.quorate.tests.fixture.ExternalEtcd;
-import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.backup.snapshot.SnapshotBuilder;
+import dev.quorate.cli.Shell;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Reads custom resources from snapshot files, without a cluster or an API server.
-class KubeSnapshotFileIT {
-    @RegisterExtension private static final Quorate quorate = Quorate.forTheClass();
+class KubeSnapshotFileTest {
+    private static final String GEAR = "/registry/example.com/widgets/%s/gear";
+
+    private static Shell quorate;
 
     @TempDir private static Path directory;
     private static String earlier;
@@ -23,36 +24,31 @@ class KubeSnapshotFileIT {
 
     @BeforeAll
     static void save() throws Exception {
-        earlier = directory.resolve("earlier.db").toString();
-        later = directory.resolve("later.db").toString();
-        try (var etcd =
-                ExternalEtcd.start(
-                        "3.6.16", directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
-            put(etcd, "shop", 12);
-            put(etcd, "lab", 7);
-            // A ConfigMap in protobuf whose only field has the number 15.
-            new Etcdctl(etcd.programs(), etcd.credentials())
-                    .run(
-                            etcd.endpoints().getFirst(),
-                            "k8s\0\n\17\n\2v1\22\tConfigMap\22\2x\1",
-                            "put",
-                            "/registry/configmaps/shop/newer");
-            etcd.etcdctl("snapshot", "save", earlier);
-            put(etcd, "shop", 13);
-            etcd.etcdctl("put", "/registry/secrets/shop/db", "k8s:enc:kms:v2:vault:data");
-            etcd.etcdctl("snapshot", "save", later);
-        }
+        quorate = new Shell(directory.resolve("home"));
+        earlier =
+                Files.write(directory.resolve("earlier.db"), objects().build().array()).toString();
+        var changed =
+                objects()
+                        .put(5, 0, GEAR.formatted("shop"), 2, 2, widget("shop", 13))
+                        .put(6, 0, "/registry/secrets/shop/db", 6, 1, "k8s:enc:kms:v2:vault:data");
+        later = changed.build().write(directory).toString();
     }
 
-    private static void put(ExternalEtcd etcd, String namespace, int teeth) throws Exception {
-        etcd.etcdctl(
-                "put",
-                "/registry/example.com/widgets/%s/gear".formatted(namespace),
-                """
-                {"apiVersion": "example.com/v1", "kind": "Widget", "spec": {"teeth": %d, "oiled": "yes"},
-                 "metadata": {"name": "gear", "uid": "1", "labels": {"team": "%s"}}, "status": {}}
-                """
-                        .formatted(teeth, namespace));
+    private static SnapshotBuilder objects() {
+        // A ConfigMap in protobuf whose only field has the number 15.
+        var newer = "k8s\0\n\17\n\2v1\22\tConfigMap\22\2x\1";
+        return SnapshotBuilder.empty()
+                .put(2, 0, GEAR.formatted("shop"), 2, 1, widget("shop", 12))
+                .put(3, 0, GEAR.formatted("lab"), 3, 1, widget("lab", 7))
+                .put(4, 0, "/registry/configmaps/shop/newer", 4, 1, newer);
+    }
+
+    private static String widget(String namespace, int teeth) {
+        return """
+        {"apiVersion": "example.com/v1", "kind": "Widget", "spec": {"teeth": %d, "oiled": "yes"},
+         "metadata": {"name": "gear", "uid": "1", "labels": {"team": "%s"}}, "status": {}}
+        """
+                .formatted(teeth, namespace);
     }
 
     @Test
@@ -73,7 +69,7 @@ class KubeSnapshotFileIT {
     @Test
     void printsOneObjectAsYaml() {
         assertThat(
-                        quorate.succeed(
+                        quorate.run(
                                         "kube",
                                         "get",
                                         "widget/gear",
@@ -81,6 +77,7 @@ class KubeSnapshotFileIT {
                                         "shop",
                                         "--from-file",
                                         earlier)
+                                .expect(0)
                                 .out())
                 .isEqualTo(
                         """
@@ -130,7 +127,7 @@ class KubeSnapshotFileIT {
     @Test
     void showsChangesWithinAndBetweenFiles() {
         assertThat(
-                        quorate.succeed(
+                        quorate.run(
                                         "kube",
                                         "history",
                                         "widget/gear",
@@ -138,16 +135,12 @@ class KubeSnapshotFileIT {
                                         "shop",
                                         "--from-file",
                                         later)
+                                .expect(0)
                                 .out())
                 .contains("spec.teeth: 12 -> 13");
         assertThat(
-                        quorate.succeed(
-                                        "kube",
-                                        "diff",
-                                        "--from-file",
-                                        earlier,
-                                        "--against-file",
-                                        later)
+                        quorate.run("kube", "diff", "--from-file", earlier, "--against-file", later)
+                                .expect(0)
                                 .out()
                                 .lines()
                                 .map(String::strip))
