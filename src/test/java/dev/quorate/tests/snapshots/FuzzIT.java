@@ -6,139 +6,118 @@ import dev.quorate.backup.log.segment.SegmentFuzz;
 import dev.quorate.backup.snapshot.bolt.ReaderFuzz;
 import dev.quorate.tests.fixture.Fuzzer;
 
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
-/// Fuzzes the snapshot, segment and data directory readers in parallel for `-Dfuzz.seconds`.
-/// Readers with planted bugs confirm that the fuzzer finds bugs.
-@Tag("full")
+/// Fuzzes the snapshot, segment and data directory readers, each for `-Dfuzz.seconds`.
+///
+/// A run without failures means little if a checksum has stopped every input. So each test names
+/// checks deep in the real reader that no seed file triggers, and the fuzzer must trigger them all.
+@Tag("explore")
 final class FuzzIT {
+
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("fuzz.seconds", 60));
-    private static final Duration PLANTED_TIME = Duration.ofMinutes(2);
-    private static final Map<Class<?>, Fuzzer> RUNNING = new HashMap<>();
+    private static final long SEED = Long.getLong("tests.seed", 1);
+
+    /// A busy machine tries fewer inputs, so it gets more rounds to reach the checks.
+    private static final int ROUNDS_MAX = 8;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private static Path directory;
+    private Path directory;
 
-    @BeforeAll
-    static void startAll() throws Exception {
-        start(ReaderFuzz.class, ReaderFuzz::writeSeeds, TIME);
-        start(SegmentFuzz.class, SegmentFuzz::writeSeeds, TIME);
-        start(RescueFuzz.class, RescueFuzz::writeSeeds, TIME);
+    private Path corpus;
+
+    /// Runs a fuzz target, and reports what the reader has found in the input.
+    private interface Probe {
+        void run(byte[] input, Consumer<String> reached) throws Exception;
     }
 
-    private interface Seeds {
-        void writeTo(Path corpus) throws IOException;
-    }
-
-    private static void start(Class<?> target, Seeds seeds, Duration time) throws IOException {
-        var workDirectory = Files.createDirectory(directory.resolve(target.getSimpleName()));
-        seeds.writeTo(Files.createDirectory(workDirectory.resolve("corpus")));
-        RUNNING.put(target, Fuzzer.start(target, workDirectory, time));
-    }
-
-    private static Fuzzer.Outcome outcome(Class<?> target) throws Exception {
-        return Objects.requireNonNull(RUNNING.get(target)).await();
+    @BeforeEach
+    void createCorpus() throws IOException {
+        corpus = Files.createDirectory(directory.resolve("corpus"));
     }
 
     @Test
     void snapshotReaderHandlesArbitraryInput() throws Exception {
-        expectNoFindings(ReaderFuzz.class);
+        ReaderFuzz.writeSeeds(corpus);
+
+        fuzz(
+                ReaderFuzz.class,
+                ReaderFuzz::run,
+                "PAGE_HEADER_INVALID",
+                "ELEMENT_OUT_OF_RANGE",
+                "KEYS_OUT_OF_ORDER",
+                "KEY_VALUE_INVALID");
     }
 
     @Test
     void segmentReaderHandlesArbitraryInput() throws Exception {
-        expectNoFindings(SegmentFuzz.class);
+        SegmentFuzz.writeSeeds(corpus);
+
+        fuzz(
+                SegmentFuzz.class,
+                SegmentFuzz::run,
+                "invalid event length",
+                "has an event count of",
+                "unexpected record type N within a revision",
+                "cannot decode the body");
     }
 
     @Test
     void logAndPageReadersHandleArbitraryInput() throws Exception {
-        expectNoFindings(RescueFuzz.class);
+        RescueFuzz.writeSeeds(corpus);
+
+        fuzz(
+                RescueFuzz.class,
+                RescueFuzz::run,
+                "is damaged at byte",
+                "stale pages in the bucket key",
+                "verdict unproven");
     }
 
-    private static void expectNoFindings(Class<?> target) throws Exception {
-        var outcome = outcome(target);
+    private void fuzz(Class<?> target, Probe probe, String... checks) throws Exception {
+        assertThat(reachedByCorpus(probe)).as("reached by the seed files").doesNotContain(checks);
 
-        assertThat(outcome.exitCode()).as(outcome.output()).isZero();
-        System.out.printf(
-                "fuzzed %s: %,d inputs in %s%n", target.getSimpleName(), outcome.runs(), TIME);
-        // Far more than the seed corpus. The exact number depends on the machine's load.
-        assertThat(outcome.runs()).isGreaterThan(100);
-    }
+        var reached = "";
+        for (int round = 0; round < ROUNDS_MAX; round++) {
+            var outcome = Fuzzer.start(target, directory, TIME, SEED + round).await();
+            assertThat(outcome.exitCode())
+                    .as("-Dtests.seed=%d: %s", SEED, outcome.output())
+                    .isZero();
 
-    @Test
-    void findsUncheckedCountInSnapshotReader() throws Exception {
-        expectFound(TrustingReader.class, ReaderFuzz::writeSeeds, "IndexOutOfBoundsException");
-    }
-
-    @Test
-    void findsUncheckedLengthInSegmentReader() throws Exception {
-        expectFound(
-                TrustingSegmentReader.class, SegmentFuzz::writeSeeds, "BufferUnderflowException");
-    }
-
-    private static void expectFound(Class<?> target, Seeds seeds, String what) throws Exception {
-        start(target, seeds, PLANTED_TIME);
-        var outcome = outcome(target);
-
-        assertThat(outcome.exitCode()).as(outcome.output()).isNotZero();
-        assertThat(outcome.output()).contains(what);
-    }
-
-    /// Reads the elements of a page without checking the element count.
-    public static final class TrustingReader {
-        private static final int PAGE_BYTES = 1024;
-        private static final int COUNT_AT = 10;
-        private static final int HEADER_BYTES = 16;
-        private static final int ELEMENT_BYTES = 16;
-
-        private TrustingReader() {}
-
-        public static void fuzzerTestOneInput(byte[] input) {
-            if (input.length < 3 * PAGE_BYTES) {
-                return;
-            }
-            var page = ByteBuffer.wrap(input, 2 * PAGE_BYTES, PAGE_BYTES).slice();
-            page.order(ByteOrder.LITTLE_ENDIAN);
-            int count = Short.toUnsignedInt(page.getShort(COUNT_AT));
-            for (int i = 0; i < count; i++) {
-                page.getInt(HEADER_BYTES + i * ELEMENT_BYTES);
+            reached = reachedByCorpus(probe);
+            System.out.printf(
+                    "fuzzed %s: %,d inputs in %s reached:%n%s%n",
+                    target.getSimpleName(), outcome.runs(), TIME, reached);
+            if (Stream.of(checks).allMatch(reached::contains)) {
+                break;
             }
         }
+        assertThat(reached).as("reached with -Dtests.seed=%d", SEED).contains(checks);
     }
 
-    /// Reads a change from a segment body without checking its length against the remaining bytes.
-    public static final class TrustingSegmentReader {
-        private static final int CHANGE_AT = 1 + Long.BYTES;
-        private static final byte REVISION = 1;
-        private static final byte PUT = 2;
-
-        private TrustingSegmentReader() {}
-
-        public static void fuzzerTestOneInput(byte[] input) {
-            if (input.length < CHANGE_AT + 1 + Integer.BYTES || input[0] != REVISION) {
-                return;
-            }
-            var body = ByteBuffer.wrap(input).position(CHANGE_AT);
-            if (body.get() == PUT) {
-                var length = body.getInt();
-                if (length >= 0 && length <= Short.MAX_VALUE) {
-                    body.get(new byte[length]);
-                }
+    /// Returns one line for each distinct finding, with `N` for numbers. The fuzzer adds every
+    /// input that covers new code to the corpus.
+    private String reachedByCorpus(Probe probe) throws Exception {
+        var reached = new TreeSet<String>();
+        try (var files = Files.list(corpus)) {
+            for (var file : files.toList()) {
+                probe.run(
+                        Files.readAllBytes(file),
+                        finding -> reached.add(finding.replaceAll("-?\\d+", "N")));
             }
         }
+        return String.join("\n", reached);
     }
 }

@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
 
 /// The fuzzing entry point of a rescue, up to the start of etcd. Any input must give a result or an
 /// [OperatorException].
@@ -41,14 +42,20 @@ public final class RescueFuzz {
     private RescueFuzz() {}
 
     public static void fuzzerTestOneInput(byte[] input) throws IOException, InterruptedException {
+        run(input, _ -> {});
+    }
+
+    /// @param reached receives the description of each damage, and each verdict
+    static void run(byte[] input, Consumer<String> reached)
+            throws IOException, InterruptedException {
         var log = Arrays.copyOf(input, LOG_BYTES);
         Files.write(
                 DIRECTORY.resolve("member/snap/db"),
                 Arrays.copyOfRange(input, Math.min(LOG_BYTES, input.length), input.length));
         Files.write(LOG, log);
-        rescue();
+        rescue(reached);
         frame(log);
-        rescue();
+        rescue(reached);
     }
 
     /// @param requests each has one byte for its length
@@ -60,9 +67,10 @@ public final class RescueFuzz {
         WalFile.append(Files.write(LOG, NEW_LOG), list.iterator());
     }
 
-    private static void rescue() throws IOException, InterruptedException {
+    private static void rescue(Consumer<String> reached) throws IOException, InterruptedException {
         try (var data = DataDirectory.open(DIRECTORY);
                 var work = new TemporaryDirectory(DIRECTORY.resolve("work"))) {
+            data.damage().forEach(damage -> reached.accept(damage.description()));
             Rescue.Binaries none =
                     () -> {
                         throw new CancellationException();
@@ -70,7 +78,8 @@ public final class RescueFuzz {
             var options =
                     new Rescue.Options(
                             data.version().orElse("3.6"), none, true, Long.MAX_VALUE, work);
-            var _ = Rescue.run(List.of(data), options, work.resolve("rescued.db", 0));
+            var result = Rescue.run(List.of(data), options, work.resolve("rescued.db", 0));
+            reached.accept("verdict " + result.verdict().label());
         } catch (OperatorException | CancellationException _) {
             // The input was refused, or its base was written and etcd would start now.
         }

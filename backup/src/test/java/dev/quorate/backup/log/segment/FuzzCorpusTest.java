@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Random;
 
 /// Runs the fuzz targets on their seed files and on fixed mutations of them. A target throws if a
-/// reader fails in an unexpected way. Timed fuzzing is in the full tier.
+/// reader fails in an unexpected way. Timed fuzzing is in the tier `explore`.
 class FuzzCorpusTest {
     private static final int MUTATIONS_PER_SEED = 20;
 

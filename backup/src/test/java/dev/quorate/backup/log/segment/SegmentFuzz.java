@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// The fuzz target for the segment reader. For any input, the reader must return the changes or a
 /// descriptive error; any other exception is a bug.
@@ -62,12 +63,17 @@ public final class SegmentFuzz {
     private SegmentFuzz() {}
 
     public static void fuzzerTestOneInput(byte[] input) throws IOException {
-        read(input);
+        run(input, _ -> {});
+    }
+
+    /// @param reached receives the message of each refusal
+    public static void run(byte[] input, Consumer<String> reached) throws IOException {
+        read(input, reached);
         var repaired = repaired(input);
         if (repaired.isPresent()) {
-            read(repaired.get());
+            read(repaired.get(), reached);
         }
-        readBody(input);
+        readBody(input, reached);
     }
 
     /// Writes the seed corpus: small valid segments and segment bodies.
@@ -87,7 +93,7 @@ public final class SegmentFuzz {
     }
 
     /// @return whether the whole object could be read
-    private static boolean read(byte[] object) throws IOException {
+    private static boolean read(byte[] object, Consumer<String> reached) throws IOException {
         var claim = Claim.of(object);
         try {
             var file =
@@ -98,6 +104,7 @@ public final class SegmentFuzz {
             }
             return true;
         } catch (SegmentException refused) {
+            reached.accept(String.valueOf(refused.getMessage()));
             if (String.valueOf(refused.getMessage()).length()
                     <= refused.kind().text().length() + 2) {
                 throw new AssertionError("error without a description", refused);
@@ -210,9 +217,9 @@ public final class SegmentFuzz {
                 .putInt(crcAt + 2 * Integer.BYTES, SegmentFormat.END_MAGIC);
     }
 
-    private static void readBody(byte[] body) throws IOException {
+    private static void readBody(byte[] body, Consumer<String> reached) throws IOException {
         var plain = ReferenceSegmentParser.of(body, START);
-        boolean whole = read(framed(body, plain));
+        boolean whole = read(framed(body, plain), reached);
         if (whole != plain.valid()) {
             throw new AssertionError(
                     "%s according to the reader, %s according to the reference parser: %s"

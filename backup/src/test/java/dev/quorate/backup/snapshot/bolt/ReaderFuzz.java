@@ -15,6 +15,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /// The fuzzing entry point. For any input, the snapshot engine must return a report or a finding.
 /// Any other exception is a bug, and so is a file that passes verification but cannot be read or
@@ -30,9 +31,15 @@ public final class ReaderFuzz {
     private ReaderFuzz() {}
 
     public static void fuzzerTestOneInput(byte[] input) throws IOException, InterruptedException {
-        read(Files.write(DIRECTORY.resolve("snapshot.db"), input));
+        run(input, _ -> {});
+    }
+
+    /// @param reached receives the kind of each finding
+    public static void run(byte[] input, Consumer<String> reached)
+            throws IOException, InterruptedException {
+        read(Files.write(DIRECTORY.resolve("snapshot.db"), input), reached);
         if (input.length >= CHECKSUMMED_BYTES_MIN) {
-            read(withValidChecksums(input).write(DIRECTORY));
+            read(withValidChecksums(input).write(DIRECTORY), reached);
         }
     }
 
@@ -65,12 +72,16 @@ public final class ReaderFuzz {
         return new SnapshotBytes(input.clone(), pageBytes).fixMetaChecksums().fixTrailer();
     }
 
-    private static void read(Path path) throws IOException, InterruptedException {
+    private static void read(Path path, Consumer<String> reached)
+            throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(path)) {
             switch (snapshot.verify(TrailerRule.REQUIRED)) {
                 case SnapshotVerdict.Intact(var report) -> readIntact(snapshot, report);
                 // Callers may still read a file that failed verification.
-                case SnapshotVerdict.Corrupt _ -> readAll(snapshot);
+                case SnapshotVerdict.Corrupt(var findings) -> {
+                    findings.forEach(finding -> reached.accept(finding.kind().name()));
+                    readAll(snapshot);
+                }
             }
         } catch (SnapshotException refused) {
             requireDetail(refused);
