@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.StringJoiner;
 
 /// Tests the `etcd` commands with scripts in place of etcd's binaries.
 public class EtcdCommandsTest {
@@ -112,12 +113,24 @@ public class EtcdCommandsTest {
         assertThat(shell.run("etcd", "list", "-o", "json").out()).contains("\"items\" : [ ]");
     }
 
-    @Test
-    void demoUsesEtcdFromPath() throws IOException {
+    @ParameterizedTest
+    @CsvSource({
+        "3.7.3 3.6.16, demo, --local 3",
+        "3.4.23 3.6.14, demo, --etcd-version 3.6.14",
+        "3.99.0 3.5.1 3.4.23, demo, --etcd-version 3.4.23",
+        "3.6.16 3.5.35, demo --etcd-version 3.5.35, --etcd-version 3.5.35"
+    })
+    void demoUsesASuitableEtcdFromPath(String installed, String command, String lastOption)
+            throws IOException {
+        var path = new StringJoiner(":");
+        for (var version : installed.split(" ", -1)) {
+            path.add(
+                    release(Files.createDirectory(directory.resolve(version)), version).toString());
+        }
         var environment =
                 new Environment(
                         Map.of(
-                                "PATH", release("3.6.16").toString(),
+                                "PATH", path.toString(),
                                 "QUORATE_CACHE", directory.resolve("cache").toString(),
                                 "QUORATE_ETCD_MIRROR", directory.resolve("none").toUri().toString(),
                                 // An invalid port makes the demo fail before it creates a cluster.
@@ -125,7 +138,7 @@ public class EtcdCommandsTest {
                         false,
                         new BufferedReader(Reader.nullReader()),
                         InstantSource.system());
-        var line = new String[] {"demo", "--etcd-version", "3.6.16"};
+        var line = command.split(" ", -1);
         var err = new StringWriter();
 
         Main.commandLine(environment, line)
@@ -134,7 +147,8 @@ public class EtcdCommandsTest {
                 .execute(line);
 
         assertThat(err.toString())
-                .contains("# 1. Create a cluster", "QUORATE_FIRST_PORT is 'none'")
+                .contains(
+                        "# 1. Create a cluster", lastOption + "\n", "QUORATE_FIRST_PORT is 'none'")
                 .doesNotContain("cannot find or install");
     }
 

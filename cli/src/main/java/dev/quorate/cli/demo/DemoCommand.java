@@ -16,6 +16,7 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -75,7 +76,9 @@ public final class DemoCommand extends BaseCommand {
     @Option(
             names = "--etcd-version",
             paramLabel = "VERSION",
-            description = "etcd version to run (default: the latest 3.6 release).")
+            description =
+                    "etcd version to run (default: an installed release, or else the latest 3.6"
+                            + " release).")
     private @Nullable String version;
 
     @Mixin private StoreOptions store;
@@ -96,17 +99,14 @@ public final class DemoCommand extends BaseCommand {
         if (userStore.isPresent()) {
             userStore.get().requireFree("demo");
         }
-        var etcd =
-                version == null
-                        ? EtcdVersion.DEFAULT
-                        : EtcdVersionOption.parse(version, spec.commandLine());
+        var etcd = chooseVersion();
         try (var shell =
                 new DemoShell(commandLines, app().variables(), terminal(), keep, userStore)) {
             app().binaries(etcd, terminal());
             shell.heading("1. Create a cluster");
             shell.run(
                     "cluster create demo --local 3"
-                            + (version == null ? "" : " --etcd-version " + etcd));
+                            + (etcd.equals(EtcdVersion.DEFAULT) ? "" : " --etcd-version " + etcd));
             shell.result("3 members are running etcd %s with TLS".formatted(etcd));
             Map<String, Long> acknowledged;
             try (var cluster = shell.app().open("demo")) {
@@ -123,6 +123,15 @@ public final class DemoCommand extends BaseCommand {
             restore(shell, acknowledged);
         }
         return ExitCode.DONE;
+    }
+
+    /// Prefers an installed release, because a machine that cannot download etcd compiles it for
+    /// minutes.
+    private EtcdVersion chooseVersion() throws IOException, InterruptedException {
+        if (version != null) {
+            return EtcdVersionOption.parse(version, spec.commandLine());
+        }
+        return app().releases().findAny().map(EtcdBinaries::version).orElse(EtcdVersion.DEFAULT);
     }
 
     /// Runs the part of the demo that has a daemon and a client, and returns the acknowledged

@@ -157,6 +157,29 @@ public final class EtcdReleases {
                         .filter(other -> sameMinor(other, wanted) && other.runnable().equals(other))
                         .sorted(Comparator.reverseOrder())
                         .toList();
+        return findFirst(versions);
+    }
+
+    /// Returns a release on this machine that can run a new cluster: the default version, or else
+    /// the newest.
+    public Optional<EtcdBinaries> findAny() throws IOException, InterruptedException {
+        var preferred = find(EtcdVersion.DEFAULT);
+        if (preferred.isPresent()) {
+            return preferred;
+        }
+        var versions =
+                list().stream()
+                        .filter(release -> release.pinned() != InstalledRelease.Pinned.CHANGED)
+                        .map(InstalledRelease::version)
+                        .filter(version -> version.supported() && version.dataLossBug().isEmpty())
+                        .sorted(Comparator.reverseOrder())
+                        .toList();
+        return findFirst(versions);
+    }
+
+    /// Skips a listed release that is incomplete, such as an etcd without its tools.
+    private Optional<EtcdBinaries> findFirst(List<EtcdVersion> versions)
+            throws IOException, InterruptedException {
         for (var version : versions) {
             var found = find(version);
             if (found.isPresent()) {
