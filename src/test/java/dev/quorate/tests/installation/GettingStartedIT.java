@@ -36,11 +36,9 @@ class GettingStartedIT {
     void readmeRunsTheDemoAndRestoresALocalCluster() throws IOException {
         var shell = Workstation.withoutTools(Guide.ROOT).with(quorate.environment());
 
-        shell.succeed(
-                Guide.onTerminal(
-                        Guide.read("README.md")
-                                .with("src/test/run", "src/test/run --help")
-                                .script("Try it from a checkout")));
+        var readme = Guide.read("README.md").with("src/test/run", "src/test/run --help");
+        shell.succeed(Guide.onTerminal(readme.script("Try it from a checkout")));
+        shell.succeed(Guide.onTerminal(readme.script("Create a local cluster")));
 
         assertThat(shell.succeed("cli/bin/quorate etcdctl -c prod2 -- get greeting"))
                 .endsWith("hello");
@@ -60,7 +58,7 @@ class GettingStartedIT {
                                     MinioServer.ROOT.accessKeyId(),
                                     MinioServer.ROOT.secretAccessKey(),
                                     s3.endpoint());
-            var readme = Guide.read("README.md").scripts();
+            var readme = Guide.read("README.md").section("Protect a cluster").scripts();
 
             // A command reads all answers that are typed ahead, so each gets its own terminal.
             readme.get(0).lines().forEach(command -> type(node, aws + command).expect(0));
