@@ -108,6 +108,19 @@ class StartupCacheTest {
                 .contains("preparing the startup cache", "-XX:AOTCache=");
     }
 
+    @Test
+    void waitingReplacesThePreparationInTheBackground() throws Exception {
+        run("quorate cluster list");
+        awaitTrainings(1);
+
+        var waiting = start("QUORATE_STARTUP_CACHE=wait quorate cluster list");
+        awaitTrainings(2);
+        finishTraining(0);
+
+        assertThat(waiting.getInputStream()).asString(UTF_8).contains("-XX:AOTCache=");
+        assertThat(cacheFiles()).singleElement().asString().endsWith(".aot");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"QUORATE_STARTUP_CACHE=off", "QUORATE_CONTAINER=true"})
     void preparesNoCacheWith(String variable) throws Exception {
