@@ -13,6 +13,7 @@ import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -45,9 +46,9 @@ import java.util.stream.Stream;
 
 /// Tests `cluster adopt`, `cluster forget` and the other commands on an adopted cluster.
 class AdoptionIT {
-    private static final String VERSION = "3.6.16";
+    private static final String VERSION = AdoptedRelease.VERSION;
 
-    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
 
     @TempDir private Path directory;
 

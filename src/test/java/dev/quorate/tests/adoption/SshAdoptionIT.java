@@ -24,7 +24,7 @@ import java.time.Duration;
 class SshAdoptionIT {
     private static final String PKI = "/etc/kubernetes/pki/etcd/";
 
-    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
 
     @TempDir private Path directory;
 

@@ -2,13 +2,15 @@ package dev.quorate.tests.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.quorate.manager.simulation.TestTier;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.SystemdEtcd;
 import dev.quorate.tests.hosts.SystemdEtcd.Style;
 import dev.quorate.tests.hosts.TestHost;
-import dev.quorate.tests.servers.Fleet;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -17,7 +19,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +42,7 @@ class SystemdRestoreIT {
                     + " sort | xargs stat -c '%n %s %a' | grep -v '.d '; cat /etc/default/etcd"
                     + " /etc/etcd.env /etc/main.yaml 2>&1 | sha256sum";
 
-    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
 
     @SuppressWarnings("NullAway.Init")
     private SystemdEtcd etcd;
@@ -57,8 +60,18 @@ class SystemdRestoreIT {
         assertThat(spec()).contains("unit: ", style.unit);
     }
 
+    static List<Arguments> installations() {
+        var eachStyle =
+                List.of(
+                        arguments(Style.DEBIAN, "3.4.23"),
+                        arguments(Style.KUBESPRAY, AdoptedRelease.VERSION),
+                        arguments(Style.YAML, "3.7.3"));
+        return TestTier.sampleOr(eachStyle, List.of(arguments(Style.KUBESPRAY, "3.5.35")));
+    }
+
     @ParameterizedTest
-    @CsvSource({"DEBIAN, 3.4.23", "KUBESPRAY, 3.5.35", "KUBESPRAY, 3.6.16", "YAML, 3.7.3"})
+    @MethodSource("installations")
+    @Tag("sampled")
     void restoresResumesAfterARebootAndUndoes(Style style, String version) throws Exception {
         start(style, version);
         var files = node(1).succeed(OWNERS_FILES);
@@ -151,7 +164,7 @@ class SystemdRestoreIT {
 
     @Test
     void refusesWhatItDoesNotUnderstandBeforeStoppingAnything() throws Exception {
-        start(Style.KUBESPRAY, Fleet.VERSION);
+        start(Style.KUBESPRAY, AdoptedRelease.VERSION);
         var processes = node(1).succeed("pidof etcd");
         var last = node(3);
 
@@ -197,7 +210,7 @@ class SystemdRestoreIT {
 
     @Test
     void recoversQuorumByStartingFromASurvivorAndFromTheBackups() throws Exception {
-        start(Style.YAML, Fleet.VERSION);
+        start(Style.YAML, AdoptedRelease.VERSION);
         run(RECOVER).expectRefusal(6, "has quorum");
         put(1, "stopped");
         node(1).succeed("systemctl stop " + Style.YAML.unit);
@@ -307,7 +320,7 @@ class SystemdRestoreIT {
 
     @Test
     void recoversFromAStoppedMemberAfterTheOthersHaveStartedEmpty() throws Exception {
-        start(Style.YAML, Fleet.VERSION);
+        start(Style.YAML, AdoptedRelease.VERSION);
         put(1, "only on h1");
         node(1).succeed("systemctl stop " + Style.YAML.unit);
         List.of(node(2), node(3)).forEach(etcd::wipe);
@@ -324,7 +337,7 @@ class SystemdRestoreIT {
 
     @Test
     void undoesASwapThatWasInterruptedBetweenTheLogAndTheDatabase() throws Exception {
-        start(Style.YAML, Fleet.VERSION);
+        start(Style.YAML, AdoptedRelease.VERSION);
         put(1, "only on the members");
         for (var node : etcd.nodes()) {
             SystemdEtcd.append(
@@ -344,7 +357,7 @@ class SystemdRestoreIT {
 
     @Test
     void finishesWithoutANodeThatIsLostAfterTheStart() throws Exception {
-        start(Style.YAML, Fleet.VERSION);
+        start(Style.YAML, AdoptedRelease.VERSION);
         put(1, "good");
         run("backup now -c prod").expect(0);
         SystemdEtcd.append(

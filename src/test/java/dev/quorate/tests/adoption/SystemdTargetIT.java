@@ -5,9 +5,9 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.restore.node.NodeTarget;
 import dev.quorate.restore.node.Nodes;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.hosts.SystemdEtcd;
 import dev.quorate.tests.restores.DataTargetContract;
-import dev.quorate.tests.servers.Fleet;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -21,7 +21,7 @@ class SystemdTargetIT extends DataTargetContract {
 
     @Override
     protected void start() throws Exception {
-        etcd = SystemdEtcd.start(SystemdEtcd.Style.YAML, Fleet.VERSION);
+        etcd = SystemdEtcd.start(SystemdEtcd.Style.YAML, AdoptedRelease.VERSION);
         etcd.adopt(quorate);
     }
 

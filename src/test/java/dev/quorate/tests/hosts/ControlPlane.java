@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 
@@ -45,7 +46,7 @@ public final class ControlPlane implements AutoCloseable {
         assumeTrue(
                 Machine.current().program("micromamba").isPresent(),
                 "Kubernetes tests need micromamba, which downloads Kubernetes from conda-forge");
-        var version = KubeadmCluster.ETCD_VERSION;
+        var version = AdoptedRelease.QUORATE_VERSION;
         var script =
                 new Script(
                         "src/test/hosts/kubeadm.sh",

@@ -3,6 +3,7 @@ package dev.quorate.tests.hosts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,7 @@ public final class DockerEngine implements AutoCloseable {
                 .as("TESTCONTAINERS_RYUK_DISABLED, which src/test/pom.xml sets")
                 .isEqualTo("true");
         assertThat(selected).as("an earlier engine of this JVM").isNull();
-        if (System.getProperty("tests.tier", "default").equals("default")) {
+        if (TestTier.current() == TestTier.DEFAULT) {
             return connectToUsersEngine();
         }
         return startPrivateEngine();

@@ -4,6 +4,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.RecordingWriter;
@@ -111,7 +112,7 @@ public final class EtcdStatefulSet {
 
     /// Runs etcdctl on this machine against `etcd-0`, and returns its standard output.
     public String etcdctl(String... arguments) throws IOException, InterruptedException {
-        return new Etcdctl(EtcdTestBinaries.of(KubeadmCluster.ETCD_VERSION), credentials)
+        return new Etcdctl(EtcdTestBinaries.of(AdoptedRelease.QUORATE_VERSION), credentials)
                 .run(
                         endpoints.getFirst(),
                         "",

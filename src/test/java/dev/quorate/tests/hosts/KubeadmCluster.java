@@ -3,7 +3,7 @@ package dev.quorate.tests.hosts;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.manager.release.Machine;
-import dev.quorate.tests.fixture.EtcdTestBinaries;
+import dev.quorate.tests.fixture.AdoptedRelease;
 
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -14,8 +14,6 @@ import java.util.stream.Stream;
 /// A kubeadm control plane with stacked etcd on [TestHosts], run by `src/test/hosts/kubeadm.sh`. It
 /// has no pod network, so its nodes stay NotReady.
 public final class KubeadmCluster implements AutoCloseable {
-    public static final String ETCD_VERSION = "3.6.16";
-
     /// The path of the `EncryptionConfiguration` on each node of an encrypted cluster.
     public static final String ENCRYPTION_CONFIG = "/etc/kubernetes/enc/enc.yaml";
 
@@ -27,9 +25,9 @@ public final class KubeadmCluster implements AutoCloseable {
 
     private int keyCount;
 
-    private KubeadmCluster(TestHosts hosts) {
+    private KubeadmCluster(TestHosts hosts) throws IOException {
         this.hosts = hosts;
-        var etcd = EtcdTestBinaries.of(ETCD_VERSION).directory();
+        var etcd = AdoptedRelease.binaries().directory();
         this.script =
                 new Script(
                         "src/test/hosts/kubeadm.sh",
@@ -63,7 +61,7 @@ public final class KubeadmCluster implements AutoCloseable {
             }
             hosts.all().stream().skip(1).forEach(cluster::join);
             return cluster;
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | RuntimeException | Error e) {
             hosts.close();
             throw e;
         }

@@ -1,7 +1,7 @@
 package dev.quorate.tests.hosts;
 
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.tests.fixture.EtcdTestBinaries;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.MinioServer;
 
 import org.jspecify.annotations.Nullable;
@@ -42,8 +42,9 @@ public final class PodCluster implements AutoCloseable {
     /// Starts the node unless it is running, which takes about a minute. Skips the test if this
     /// machine cannot run it.
     public static PodCluster start(Path directory) throws IOException, InterruptedException {
+        TestHosts.assumeSupported();
         var workstation = Workstation.in(directory);
-        var etcd = EtcdTestBinaries.of(KubeadmCluster.ETCD_VERSION).directory();
+        var etcd = AdoptedRelease.binaries().directory();
         var hosts = TestHosts.sharedBy(new Script(SCRIPT, Map.of("ETCD_BIN", etcd.toString())), 1);
         var cluster = new PodCluster(hosts, workstation);
         try {
@@ -83,7 +84,7 @@ public final class PodCluster implements AutoCloseable {
 
     /// Returns a shell on this machine that has the kubeconfig and the store's credentials.
     public Workstation workstation() {
-        return workstation.with(storeVariables());
+        return workstation.with(storeVariables()).with(AdoptedRelease.OFFLINE);
     }
 
     public MinioServer minio() {

@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Quorate;
 
 import java.io.IOException;
@@ -57,7 +57,8 @@ public final class SystemdEtcd implements AutoCloseable {
     /// @param version ignored for Debian's package
     public static SystemdEtcd start(Style style, String version)
             throws IOException, InterruptedException {
-        var binaries = EtcdTestBinaries.of(version).directory();
+        TestHosts.assumeSupported();
+        var binaries = AdoptedRelease.binaries(version).directory();
         var etcd = new SystemdEtcd(TestHosts.start(3), style);
         try {
             var certificates = style == Style.KUBESPRAY ? etcd.certificates() : "";

@@ -36,7 +36,7 @@ class KubeadmIT {
             "export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s; "
                     .formatted(S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY);
 
-    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
 
     @TempDir private Path directory;
 

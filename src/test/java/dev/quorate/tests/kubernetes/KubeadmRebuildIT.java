@@ -32,8 +32,8 @@ public class KubeadmRebuildIT {
     private static final String DROP_IN = "/etc/systemd/system/kubelet.service.d/20-site.conf";
     private static final String RESTORE = "restore run -c prod --in-place --confirm prod ";
 
-    @RegisterExtension private final Quorate lost = Quorate.forEachTest();
-    @RegisterExtension private final Quorate next = Quorate.forEachTest();
+    @RegisterExtension private final Quorate lost = Quorate.offlineForEachTest();
+    @RegisterExtension private final Quorate next = Quorate.offlineForEachTest();
     @TempDir private Path directory;
 
     @SuppressWarnings("NullAway.Init")

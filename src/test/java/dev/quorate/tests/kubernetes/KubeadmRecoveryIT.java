@@ -20,7 +20,7 @@ class KubeadmRecoveryIT {
     private static final Duration DEADLINE = Duration.ofMinutes(15);
     private static final String RECOVER = "dr recover-quorum -c prod --confirm prod";
 
-    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
 
     @Test
     void continuesWithoutALostNodeAndAddsItBack() throws Exception {

@@ -3,6 +3,7 @@ package dev.quorate.tests.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.DatabasePages;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.hosts.DebianPackage;
@@ -34,7 +35,7 @@ class KubeadmRescueIT {
         try (var kubernetes = KubeadmCluster.start(1)) {
             var node = kubernetes.hosts().host(1);
             DebianPackage.installFiles(node);
-            var etcd = EtcdTestBinaries.of(KubeadmCluster.ETCD_VERSION).directory();
+            var etcd = EtcdTestBinaries.of(AdoptedRelease.QUORATE_VERSION).directory();
             for (var program : List.of("etcd", "etcdctl", "etcdutl")) {
                 node.upload(etcd.resolve(program), "/opt/etcd/" + program);
             }

@@ -8,6 +8,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.KubeadmCluster;
@@ -44,7 +45,8 @@ public class KubeadmRestoreIT {
     private static final String LATEST = "restore run -c prod --latest --in-place --confirm prod";
     private static final Duration DEADLINE = Duration.ofMinutes(15);
 
-    @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
+    @RegisterExtension
+    private static final Quorate QUORATE = Quorate.forTheClass(AdoptedRelease.OFFLINE);
 
     @SuppressWarnings("NullAway.Init")
     private static KubeadmCluster kubernetes;

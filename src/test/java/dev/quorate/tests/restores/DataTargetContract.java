@@ -3,7 +3,6 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.AppContext;
-import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
 import dev.quorate.manager.control.OperationListener;
@@ -19,6 +18,7 @@ import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.SnapshotSource;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.Test;
@@ -43,7 +43,7 @@ public abstract class DataTargetContract {
                     "restore", "test", Duration.ofMinutes(15), false, OperationListener.none());
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 
-    @RegisterExtension protected final Quorate quorate = Quorate.forEachTest();
+    @RegisterExtension protected final Quorate quorate = Quorate.offlineForEachTest();
 
     /// Starts a cluster named `prod` in the state directory.
     protected abstract void start() throws Exception;
@@ -66,6 +66,9 @@ public abstract class DataTargetContract {
             keys.put("contract", "discarded".getBytes(StandardCharsets.UTF_8));
             keys.put("after-backup", "discarded".getBytes(StandardCharsets.UTF_8));
             var target = open(cluster);
+            if (cluster.isExternal()) {
+                assertThat(target.version()).hasToString(AdoptedRelease.VERSION);
+            }
             var old = cluster.record().incarnation();
             var incarnation =
                     Incarnations.after(old, app.clusters().incarnation("prod"), Instant.now());
@@ -92,7 +95,7 @@ public abstract class DataTargetContract {
                     var source =
                             new SnapshotSource(
                                     cluster,
-                                    app.binaries(target.version(), ProgressListener.NONE))) {
+                                    app.releases().findMinor(target.version()).orElseThrow())) {
                 stagesAndDiscardsWhileOldMembersRun(target, request, source, lock, old);
                 advancesThroughThePhases(target, request, source, lock);
             }

@@ -1,0 +1,41 @@
+package dev.quorate.manager.simulation;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+
+/// The tier that `src/test/run` is running. It decides how much of its search a test with the tag
+/// `sampled` covers: a fixed sample as a regression test, and new seeds or every case in
+/// [#EXPLORE].
+public enum TestTier {
+    DEFAULT,
+    SMOKE,
+    FULL,
+    EXPLORE;
+
+    public static TestTier current() {
+        return valueOf(System.getProperty("tests.tier", "default").toUpperCase(Locale.ROOT));
+    }
+
+    /// Returns the seed of this `explore` run, or `fixed` in the other tiers.
+    public static long seed(long fixed) {
+        return Long.getLong("tests.seed", fixed);
+    }
+
+    /// Returns `sample`, or `explored` in the tier `explore`.
+    public static <T> T sampleOr(T sample, T explored) {
+        return current() == EXPLORE ? explored : sample;
+    }
+
+    /// Returns the points at which to kill a process: all from `first` until before `end` in the
+    /// tier `explore`, and otherwise the first, the middle and the last.
+    public static List<Integer> killPoints(int first, int end) {
+        var sample = List.of(first, (first + end) / 2, end - 1);
+        return sampleOr(sample, IntStream.range(first, end).boxed().toList());
+    }
+
+    /// Returns whether this tier has time for more seeds and for every etcd version.
+    public boolean isThorough() {
+        return this == FULL || this == EXPLORE;
+    }
+}
