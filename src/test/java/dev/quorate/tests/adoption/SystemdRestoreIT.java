@@ -115,6 +115,7 @@ class SystemdRestoreIT {
     }
 
     @Test
+    @Tag("explore")
     void patroniContinuesAfterARestore() throws Exception {
         start(Style.DEBIAN, "3.4.23");
         var database = node(1);

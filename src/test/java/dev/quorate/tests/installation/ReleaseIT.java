@@ -51,7 +51,7 @@ class ReleaseIT {
     }
 
     @Test
-    @Tag("full")
+    @Tag("explore")
     void buildsASignedReleaseWithAReproducibleJar() throws IOException {
         for (var tool : List.of("rpmbuild", "gpg")) {
             assumeTrue(Machine.current().program(tool).isPresent(), tool + " is missing");

@@ -68,6 +68,7 @@ public class KubeadmRebuildIT {
             createSecret("late");
             run(lost, "backup now -c prod").expect(0);
             assertThat(versions()).hasSize(4);
+            readsSecretsFromBeforeTheKeyRotation(early, identity);
 
             started.hosts().all().forEach(TestHost::kill);
             started.hosts().all().forEach(started::reinstall);
@@ -117,6 +118,14 @@ public class KubeadmRebuildIT {
         var backup = run(lost, "backup now -c prod -o json").expect(0).json().path("id").asString();
         assertThat(versions()).as("unchanged files are not stored again").hasSize(2);
         return backup;
+    }
+
+    private void readsSecretsFromBeforeTheKeyRotation(String backup, String identity)
+            throws Exception {
+        var get = "kube get secret/early -c prod --show-secrets --to-snapshot " + backup;
+        assertThat(run(lost, get).expect(3).err())
+                .contains("aescbc key \"key1\"; add --identity FILE");
+        assertThat(run(lost, get + identity).expect(0).out()).contains("ZWFybHk=");
     }
 
     private void rebuildsAllNodes(String identity) throws Exception {

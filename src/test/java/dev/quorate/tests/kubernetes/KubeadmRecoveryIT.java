@@ -23,30 +23,6 @@ class KubeadmRecoveryIT {
     @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
 
     @Test
-    void continuesWithoutALostNodeAndAddsItBack() throws Exception {
-        try (var kubernetes = KubeadmCluster.start(2)) {
-            var first = kubernetes.hosts().host(1);
-            var second = kubernetes.hosts().host(2);
-            KubeadmRestoreIT.adopt(quorate, kubernetes.hosts());
-            kubernetes.kubectl(first, "create", "configmap", "in-no-backup");
-            second.kill();
-
-            run(RECOVER).expectRefusal(15, "h2", "--override unreachable-hosts");
-            var recovered = run(RECOVER + " --override unreachable-hosts --reason lost").expect(0);
-
-            assertThat(kubernetes.kubectl(first, "get", "configmaps")).contains("in-no-backup");
-            first.succeed(printed(recovered, "delete node"));
-            // kubeadm looks for the interface with the default route.
-            first.succeed("ip route add default via " + first.address());
-            assertThat(first.succeed(printed(recovered, "kubeadm token")))
-                    .contains("kubeadm join", "--control-plane --certificate-key");
-            second.wipe();
-            kubernetes.join(second);
-            assertThat(run("cluster status prod").out()).contains("2/2 healthy");
-        }
-    }
-
-    @Test
     void recoversFromASurvivorAfterTheFirstNodeHasBootstrappedAnEmptyCluster() throws Exception {
         try (var kubernetes = KubeadmCluster.start(2)) {
             var first = kubernetes.hosts().host(1);

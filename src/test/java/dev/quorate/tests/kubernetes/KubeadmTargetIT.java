@@ -10,32 +10,32 @@ import dev.quorate.restore.node.Nodes;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.restores.DataTargetContract;
 
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Objects;
 import java.util.Optional;
 
-/// Runs the contract on a kubeadm control plane.
+/// Runs the contract on a kubeadm control plane. The contract runs first, on data that was never
+/// restored.
 @Tag("full")
+@TestMethodOrder(MethodOrderer.MethodName.class)
 class KubeadmTargetIT extends DataTargetContract {
-    private @Nullable KubeadmCluster kubernetes;
+    @AutoClose private static KubeadmCluster kubernetes;
+
+    @BeforeAll
+    static void startNode() throws Exception {
+        kubernetes = KubeadmCluster.start(1);
+    }
 
     @Override
     protected void start() throws Exception {
-        kubernetes = KubeadmCluster.start(1);
         KubeadmRestoreIT.adopt(quorate, kubernetes.hosts());
-    }
-
-    @AfterEach
-    void stop() throws Exception {
-        if (kubernetes != null) {
-            kubernetes.close();
-        }
     }
 
     @Override
@@ -51,13 +51,12 @@ class KubeadmTargetIT extends DataTargetContract {
     @Test
     void restoresAMemberWithTheDefaultPeerUrlInPlace() throws Exception {
         start();
-        var cluster = Objects.requireNonNull(kubernetes);
-        var node = cluster.hosts().host(1);
-        var id = cluster.etcdctl(node, "member", "list").split(",", 2)[0];
-        cluster.etcdctl(node, "member", "update", id, "--peer-urls=http://localhost:2380");
-        cluster.etcdctl(node, "put", "config", "good");
+        var node = kubernetes.hosts().host(1);
+        var id = kubernetes.etcdctl(node, "member", "list").split(",", 2)[0];
+        kubernetes.etcdctl(node, "member", "update", id, "--peer-urls=http://localhost:2380");
+        kubernetes.etcdctl(node, "put", "config", "good");
         quorate.succeed("backup", "now", "-c", "prod");
-        cluster.etcdctl(node, "put", "config", "bad");
+        kubernetes.etcdctl(node, "put", "config", "bad");
 
         assertThat(quorate.succeed("dr", "drill", "-c", "prod").err())
                 .contains("meet the preconditions");
@@ -65,8 +64,8 @@ class KubeadmTargetIT extends DataTargetContract {
                 .await(Duration.ofMinutes(15))
                 .expect(0);
 
-        assertThat(cluster.etcdctl(node, "get", "config")).contains("good");
-        assertThat(cluster.etcdctl(node, "member", "list"))
+        assertThat(kubernetes.etcdctl(node, "get", "config")).contains("good");
+        assertThat(kubernetes.etcdctl(node, "member", "list"))
                 .contains("https://" + node.address() + ":2380");
     }
 }

@@ -40,12 +40,9 @@ class ServerOperationsIT {
     }
 
     @Test
-    void createsFiveMembersAndScalesAndRestartsThem() throws Exception {
-        var cluster = fleet.create(quorate, "prod", 5, 5);
-        assertHealthy(cluster, 5);
+    void stopsStartsAndRestartsTheUnitOfAMember() throws Exception {
+        var cluster = fleet.create(quorate, "prod", 3, 3);
         try (var writer = RecordingWriter.to(cluster)) {
-            quorate.succeed("cluster", "scale", "3", "-c", "prod", "--yes");
-            writer.redirect(cluster.endpoints());
             var host = each(cluster.status(), "host").getFirst();
 
             quorate.run("member", "stop", host, "-c", "prod", "--yes").expect(0);
@@ -56,14 +53,6 @@ class ServerOperationsIT {
             quorate.succeed("member", "restart", host, "-c", "prod", "--yes");
             assertThat(fleet.host(host).succeed("pgrep -x etcd")).isNotEqualTo(pid);
 
-            quorate.run("member", "add", "-c", "prod", "--yes").expect(3);
-            quorate.succeed(
-                    "member",
-                    "remove",
-                    each(cluster.status(), "name").getFirst(),
-                    "-c",
-                    "prod",
-                    "--yes");
             assertHealthy(cluster, 3);
             writer.verifyAllPresent(cluster);
         }

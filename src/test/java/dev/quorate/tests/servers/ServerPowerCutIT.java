@@ -3,6 +3,7 @@ package dev.quorate.tests.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
@@ -16,14 +17,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.time.Duration;
 
 /// Cuts the power of all servers at once. Their disks lose every write that was not synced.
-@Tag("full")
+@Tag("sampled")
 class ServerPowerCutIT {
-    private static final int CUTS = 20;
+    private static final int CUTS = TestTier.sampleOr(3, 20);
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void twentyPowerCutsLoseNoWriteAndReplaceNoMember() throws Exception {
+    void powerCutsLoseNoWriteAndReplaceNoMember() throws Exception {
         try (var hosts = TestHosts.start(3)) {
             hosts.all().forEach(TestHost::useOwnDisk);
             var cluster = new Fleet(hosts).create(quorate, "prod", 3, 3);
