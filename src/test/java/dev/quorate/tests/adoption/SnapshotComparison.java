@@ -78,7 +78,8 @@ public final class SnapshotComparison {
         }
     }
 
-    static String output(List<String> command) throws IOException, InterruptedException {
+    /// Runs a command, asserts that it succeeds, and returns its standard output.
+    public static String output(List<String> command) throws IOException, InterruptedException {
         var process = new ProcessBuilder(command).redirectError(Redirect.DISCARD).start();
         var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as("the exit code of %s", command).isZero();

@@ -2,7 +2,7 @@ package dev.quorate.tests.bench;
 
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.KubeadmCluster;
-import dev.quorate.tests.kubernetes.KubeadmRestoreIT;
+import dev.quorate.tests.kubeadm.KubeadmRestoreIT;
 
 import java.time.Duration;
 

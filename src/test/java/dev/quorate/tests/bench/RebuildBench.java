@@ -1,13 +1,13 @@
 package dev.quorate.tests.bench;
 
-import static dev.quorate.tests.kubernetes.KubeadmRebuildIT.run;
+import static dev.quorate.tests.controlplane.KubeadmRebuildIT.run;
 
 import dev.quorate.io.DurableFiles;
+import dev.quorate.tests.controlplane.KubeadmRebuildIT;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.inspection.EncryptionFixture;
-import dev.quorate.tests.kubernetes.KubeadmRebuildIT;
 
 import java.nio.file.Files;
 

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /// A page of the documentation, or a section of it, from which a test takes its commands.
 public record Guide(String text) {
-    static final Path ROOT =
+    public static final Path ROOT =
             Path.of(System.getProperty("quorate.root")).toAbsolutePath().normalize();
 
     /// @param page relative to the repository's root
@@ -74,11 +74,11 @@ public record Guide(String text) {
 
     /// Runs a script in root's home directory on a terminal, and answers each prompt with yes. The
     /// script stops at the first command that fails.
-    static CommandRun type(TestHost host, String script) {
+    public static CommandRun type(TestHost host, String script) {
         return host.run("cd; " + onTerminal(script));
     }
 
-    static String onTerminal(String script) {
+    public static String onTerminal(String script) {
         return "printf 'y\\n%.0s' {1..9} | NO_COLOR=1 SHELL=/bin/bash script -qec "
                 + ShellText.quoted("set -ev\n" + script)
                 + " /dev/null";

@@ -1,4 +1,4 @@
-/// Tests the launcher, the demo and the packages.
+/// Tests of the launcher, the demo, the scripts and the release.
 @NullMarked
 package dev.quorate.tests.installation;
 

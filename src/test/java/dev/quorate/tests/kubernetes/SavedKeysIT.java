@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// Reads objects that a real API server has encrypted, with the keys in the saved control plane
-/// files. [KubeadmRebuildIT] shows that a real node's files are saved across a key rotation.
+/// files. `KubeadmRebuildIT` shows that a real node's files are saved across a key rotation.
 @Tag("full")
 class SavedKeysIT {
     /// The Secret's value, `hunter2`, in base64.

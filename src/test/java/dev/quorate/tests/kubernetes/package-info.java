@@ -1,4 +1,4 @@
-/// Tests Kubernetes objects in backups, and the adoption and restore of kubeadm control planes.
+/// Tests of Kubernetes objects in backups.
 @NullMarked
 package dev.quorate.tests.kubernetes;
 

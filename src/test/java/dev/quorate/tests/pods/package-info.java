@@ -1,4 +1,4 @@
-/// Tests Quorate in pods: the Helm chart, and clusters that run as a StatefulSet.
+/// Tests of the in-place restore of StatefulSets, on a test host.
 @NullMarked
 package dev.quorate.tests.pods;
 

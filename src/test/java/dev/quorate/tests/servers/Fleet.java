@@ -46,7 +46,7 @@ public final class Fleet {
 
     private final TestHosts hosts;
 
-    Fleet(TestHosts hosts) {
+    public Fleet(TestHosts hosts) {
         this.hosts = hosts;
     }
 

@@ -1,0 +1,71 @@
+package dev.quorate.tests.kubeadm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.ProgressListener;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.restore.node.Nodes;
+import dev.quorate.tests.hosts.KubeadmCluster;
+import dev.quorate.tests.restores.DataTargetContract;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/// Runs the contract on a kubeadm control plane. The contract runs first, on data that was never
+/// restored.
+@Tag("full")
+@TestMethodOrder(MethodOrderer.MethodName.class)
+class KubeadmTargetIT extends DataTargetContract {
+    @AutoClose private static KubeadmCluster kubernetes;
+
+    @BeforeAll
+    static void startNode() throws Exception {
+        kubernetes = KubeadmCluster.start(1);
+    }
+
+    @Override
+    protected void start() throws Exception {
+        KubeadmRestoreIT.adopt(quorate, kubernetes.hosts());
+    }
+
+    @Override
+    protected DataTarget open(Cluster cluster) throws Exception {
+        return new NodeTarget(
+                Nodes.read(cluster, quorate.stateRoot(), Optional.empty()),
+                OPTIONS,
+                InstantSource.system(),
+                ProgressListener.NONE);
+    }
+
+    /// A manual restore without `--initial-advertise-peer-urls` leaves this URL in the member list.
+    @Test
+    void restoresAMemberWithTheDefaultPeerUrlInPlace() throws Exception {
+        start();
+        var node = kubernetes.hosts().host(1);
+        var id = kubernetes.etcdctl(node, "member", "list").split(",", 2)[0];
+        kubernetes.etcdctl(node, "member", "update", id, "--peer-urls=http://localhost:2380");
+        kubernetes.etcdctl(node, "put", "config", "good");
+        quorate.succeed("backup", "now", "-c", "prod");
+        kubernetes.etcdctl(node, "put", "config", "bad");
+
+        assertThat(quorate.succeed("dr", "drill", "-c", "prod").err())
+                .contains("meet the preconditions");
+        quorate.start("restore run -c prod --latest --in-place --confirm prod".split(" "))
+                .await(Duration.ofMinutes(15))
+                .expect(0);
+
+        assertThat(kubernetes.etcdctl(node, "get", "config")).contains("good");
+        assertThat(kubernetes.etcdctl(node, "member", "list"))
+                .contains("https://" + node.address() + ":2380");
+    }
+}
