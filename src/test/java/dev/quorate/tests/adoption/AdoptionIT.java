@@ -127,6 +127,8 @@ class AdoptionIT {
                     "-c",
                     "prod",
                     "--latest",
+                    "--etcd-version",
+                    AdoptedRelease.QUORATE_VERSION,
                     "--as",
                     "copy",
                     "--local",
