@@ -76,17 +76,20 @@
 
         <!-- Test settings, which modules may override or extend. -->
         <tests.forks>1</tests.forks>
-        <tests.integration.forks>1</tests.integration.forks>
         <!-- A fixed order keeps the slowest class from running last and alone. Modules whose slow classes come late
              in the alphabet use reversealphabetical. -->
         <tests.order>alphabetical</tests.order>
-        <tests.excluded>full</tests.excluded>
+        <!-- JUnit tag expressions for the default tier. src/test/run sets those of the other tiers. -->
+        <tests.unit.tags>!(explore|slow)</tests.unit.tags>
+        <tests.integration.tags>journey</tests.integration.tags>
+        <tests.reports>${project.build.directory}/test-reports</tests.reports>
+        <tests.tmp>${java.io.tmpdir}</tests.tmp>
         <skipTests>false</skipTests>
         <!-- Set to true to run only the integration tests, for example in a second pass. -->
         <skipUnitTests>${skipTests}</skipUnitTests>
         <skipITs>false</skipITs>
         <!-- Several test JVMs run in parallel, and concurrent GC threads would add about 10% to the run time. -->
-        <test.jvm.arguments>-Xmx768m -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED @{coverage.agent}</test.jvm.arguments>
+        <test.jvm.arguments>-Xmx768m -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=${tests.tmp}" @{coverage.agent}</test.jvm.arguments>
         <coverage.agent/>
         <!-- Most unit tests end before C2 pays off, and it would take a third of their CPU time. Long-running tests
              turn it back on. -->
@@ -362,9 +365,10 @@
                         <argLine>${test.jvm.arguments} ${unit.jvm.arguments}</argLine>
                         <trimStackTrace>false</trimStackTrace>
                         <runOrder>${tests.order}</runOrder>
-                        <excludedGroups>${tests.excluded}</excludedGroups>
+                        <groups>${tests.unit.tags}</groups>
+                        <reportsDirectory>${tests.reports}</reportsDirectory>
                         <skipTests>${skipUnitTests}</skipTests>
-                        <!-- The console shows only results. Test output goes to target/surefire-reports. -->
+                        <!-- The console shows only results. Test output goes to the reports. -->
                         <redirectTestOutputToFile>true</redirectTestOutputToFile>
                     </configuration>
                 </plugin>
@@ -375,11 +379,12 @@
                     <configuration>
                         <!-- These tests mostly wait, so several forks finish sooner. With more than one fork, Maven
                              itself must run on the JDK that the tests are compiled for. -->
-                        <forkCount>${tests.integration.forks}</forkCount>
+                        <forkCount>${tests.forks}</forkCount>
                         <argLine>${test.jvm.arguments}</argLine>
                         <trimStackTrace>false</trimStackTrace>
                         <runOrder>${tests.order}</runOrder>
-                        <excludedGroups>${tests.excluded}</excludedGroups>
+                        <groups>${tests.integration.tags}</groups>
+                        <reportsDirectory>${tests.reports}</reportsDirectory>
                         <redirectTestOutputToFile>true</redirectTestOutputToFile>
                     </configuration>
                     <executions>

@@ -56,6 +56,8 @@
                             <goal>shade</goal>
                         </goals>
                         <configuration>
+                            <!-- src/test/run keeps the jar, and thus its startup cache, if only tests have changed. -->
+                            <skip>${maven.main.skip}</skip>
                             <outputFile>${lib.directory}/quorate.jar</outputFile>
                             <createDependencyReducedPom>false</createDependencyReducedPom>
                             <filters>

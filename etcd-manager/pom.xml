@@ -172,7 +172,7 @@
                     <execution>
                         <id>default-test</id>
                         <configuration>
-                            <excludedGroups>${tests.excluded},alone</excludedGroups>
+                            <excludedGroups>alone</excludedGroups>
                         </configuration>
                     </execution>
                     <execution>
@@ -181,7 +181,7 @@
                             <goal>test</goal>
                         </goals>
                         <configuration>
-                            <groups>alone</groups>
+                            <groups>(${tests.unit.tags}) &amp; alone</groups>
                             <forkCount>1</forkCount>
                             <!-- The simulation runs for minutes, so C2 pays off. Compact object headers raise its
                                  throughput by 25%. -->

@@ -10,7 +10,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        tier: [full, soak]
+        tier: [full, explore, soak]
     uses: ./.github/workflows/test.yml
     with:
       tier: ${{ matrix.tier }}

@@ -15,7 +15,7 @@ jobs:
     container:
       image: buildpack-deps:bookworm
       options: --privileged --init --volume /var/lib --volume /dev:/dev
-    timeout-minutes: ${{ inputs.tier == 'full' && 360 || 90 }}
+    timeout-minutes: ${{ (inputs.tier == 'full' || inputs.tier == 'explore') && 360 || 90 }}
     env:
       TIER: ${{ inputs.tier || 'ci' }}
       QUORATE_COVERAGE: "true"
@@ -29,13 +29,20 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$PWD"
-      - run: src/test/run "$TIER"
+      - name: Test
+        run: |
+          case $TIER in
+            ci) .ci/run ;;
+            explore) src/test/run explore 240 ;;
+            *) src/test/run "$TIER" ;;
+          esac
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
           name: reports-${{ env.TIER }}
           path: |
-            **/target/*-reports
+            target/tests
+            src/test/failed-seeds
             src/test/target/coverage
             src/test/target/soak.md
             docs/reports/${{ env.TIER }}.md

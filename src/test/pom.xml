@@ -141,6 +141,8 @@
                     <environmentVariables>
                         <!-- Testcontainers would pull an image to clean up. The tests delete the whole engine. -->
                         <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
+                        <!-- A preparation in the background would outlive its test. -->
+                        <QUORATE_STARTUP_CACHE>off</QUORATE_STARTUP_CACHE>
                     </environmentVariables>
                     <systemPropertyVariables>
                         <quorate.root>${repository.root}</quorate.root>

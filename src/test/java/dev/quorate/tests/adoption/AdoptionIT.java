@@ -65,6 +65,7 @@ class AdoptionIT {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("journey")
     void takesAVerifiedBackupThatAnotherMachineCanRestore(Transport transport) throws Exception {
         try (var etcd = etcd(transport)) {
             etcd.etcdctl("put", "key", "value");
@@ -451,7 +452,6 @@ class AdoptionIT {
         }
     }
 
-    @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
     void backsUpAndRestoresToAFileWithoutAnyEtcdBinary(String version) throws Exception {

@@ -16,7 +16,6 @@ import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,7 +142,6 @@ class ConnectionCheckIT {
     }
 
     @Test
-    @Tag("full")
     void reportsLowestVersionDefectsUnreachableMembersAndLostQuorum() throws Exception {
         try (var etcd = ExternalEtcd.start("3.4.23", directory, 3, Transport.SERVER_TLS)) {
             etcd.restart(etcd.member(1), "3.5.35");

@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -136,7 +135,6 @@ class CopiedBinariesIT {
     }
 
     @Test
-    @Tag("full")
     void drillRunsAReleaseUnprivilegedAndNeverCopies() throws Exception {
         try (var etcd = startEtcd()) {
             var withRelease = machine(ETCD.directory().toString());

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 
 /// Tests the status of an external cluster whose certificates are outside their validity.
-@Tag("full")
 class ExternalCertificatesIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 

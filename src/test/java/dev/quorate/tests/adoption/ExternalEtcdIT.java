@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 
 /// Checks that the fixture performs the owner's actions that other tests rely on.
-@Tag("full")
 class ExternalEtcdIT {
     @Test
     void performsTheActionsOfAnOwner(@TempDir Path directory) throws Exception {

@@ -12,7 +12,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.Relay;
 
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +32,6 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /// Tests that `cluster status` does not mistake a load balancer, a proxy or a refusal for an
 /// outage.
-@Tag("full")
 class ExternalStatusIT {
     private static final String VERSION = "3.6.16";
 

@@ -10,7 +10,6 @@ import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests an archived cluster whose store and keys are written by others, and whose age key changes.
-@Tag("full")
 class HostileInputIT {
     private static final JsonMapper JSON = new JsonMapper();
 

@@ -10,7 +10,6 @@ import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,7 +81,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void staysWithTheMajorityIfTheAdoptedMemberStartsAClusterOfItsOwn() throws Exception {
         try (var etcd = etcd(1, Transport.PLAIN)) {
@@ -115,7 +113,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void restoresInPlaceWithTheCommandsOfTheRunbook() throws Exception {
         try (var etcd = etcd(1, Transport.PLAIN)) {
@@ -273,7 +270,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void detectsALastRevisionThatReadsBackDifferently() throws Exception {
         try (var etcd = etcd(1, Transport.PLAIN)) {
@@ -292,7 +288,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void doesNotAppendAnotherHistoryToASnapshotWithoutSegments() throws Exception {
         try (var etcd = etcd(1, Transport.PLAIN)) {
@@ -312,7 +307,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void archivesThroughCompactionAndRecordsAGapAfterAnOutage() throws Exception {
         try (var etcd = etcd(1, Transport.PLAIN)) {
@@ -343,7 +337,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void archivesThroughCertificateRenewalAndAnUpgrade() throws Exception {
         try (var etcd =
@@ -365,7 +358,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void emptyClusterWithAnotherIdIsCriticalUntilTheLossIsAccepted() throws Exception {
         try (var etcd = etcd(1, Transport.PLAIN)) {
@@ -390,7 +382,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void emptyClusterWithAnotherIdIsCriticalUntilItIsRestored() throws Exception {
         try (var etcd = etcd(1, Transport.PLAIN)) {
@@ -437,7 +428,6 @@ class OwnerChangesIT {
         }
     }
 
-    @Tag("full")
     @Test
     void acceptingTheLossOfAllBackupsLeavesNoRestorePoint() throws Exception {
         try (var etcd = etcd(1, Transport.PLAIN)) {

@@ -12,6 +12,7 @@ import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
@@ -19,6 +20,7 @@ import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,11 +38,11 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tests each form of authentication with each kind of call.
+@Tag("sampled")
 class PasswordAndTlsIT {
+    /// etcd 3.4 checks credentials on other calls than later versions do.
     static final List<String> VERSIONS =
-            Boolean.getBoolean("tests.full")
-                    ? EtcdTestBinaries.SUPPORTED
-                    : List.of("3.4.23", "3.6.16");
+            TestTier.sampleOr(List.of("3.4.23", "3.6.16"), EtcdTestBinaries.SUPPORTED);
 
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final String LEAF = "basicConstraints=CA:FALSE";

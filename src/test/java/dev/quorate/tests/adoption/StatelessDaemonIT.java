@@ -14,7 +14,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,7 +89,6 @@ class StatelessDaemonIT {
     }
 
     @Test
-    @Tag("full")
     void startsDuringAnOutageAndUsesRenewedSecrets() throws Exception {
         try (var etcd = startEtcd()) {
             writeSpec(etcd, "");
@@ -115,7 +113,6 @@ class StatelessDaemonIT {
     }
 
     @Test
-    @Tag("full")
     void catchesUpOnlyTheJobsThatNoDaemonRan() throws Exception {
         try (var etcd = startEtcd()) {
             var drills = "  drills: {cron: \"%s\"}";
@@ -150,7 +147,6 @@ class StatelessDaemonIT {
     }
 
     @Test
-    @Tag("full")
     void imageDrillsABackupOfThePreviousMinorVersion() throws Exception {
         try (var etcd = startEtcd()) {
             writeSpec(etcd, "");
@@ -180,7 +176,6 @@ class StatelessDaemonIT {
     }
 
     @Test
-    @Tag("full")
     void logsAStartupErrorAsJson() throws Exception {
         var failed = quorate.start(daemon()).await().expect(2);
 

@@ -14,7 +14,6 @@ import dev.quorate.tests.fixture.StateEtcd;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,7 +100,6 @@ class TakeoverIT {
         assertThat(next.succeed("backup", "list", "-c", "prod").out()).doesNotContain(oldBackup);
     }
 
-    @Tag("full")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void archiveContinuesWhileRunningDaemonsTakeTurns(boolean encrypted) throws Exception {
@@ -168,7 +166,6 @@ class TakeoverIT {
                 live::equals);
     }
 
-    @Tag("full")
     @Test
     void recordsTheGapIfEtcdWasCompactedWithoutAManager() throws Exception {
         var first = new AdoptedCluster(old, etcd, directory);
@@ -189,7 +186,6 @@ class TakeoverIT {
         assertThat(second.restored("--to-revision", Long.toString(archived + 1))).isEmpty();
     }
 
-    @Tag("full")
     @Test
     void startsANewLineageIfEtcdWasRebuilt() throws Exception {
         var first = new AdoptedCluster(old, etcd, directory);
@@ -203,7 +199,6 @@ class TakeoverIT {
         elsewhere("--to-revision", lineage + "@2", "--trust", signer(run)).expect(0);
     }
 
-    @Tag("full")
     @Test
     void continuesAfterEtcdWasRestoredFromTheSameBackups() throws Exception {
         var first = new AdoptedCluster(old, etcd, directory);
@@ -223,7 +218,6 @@ class TakeoverIT {
         next.succeed("backup", "verify", "--all", "-c", "prod");
     }
 
-    @Tag("full")
     @Test
     void refusesAnOutdatedFingerprintAndCompletesAnInterruptedTakeover() throws Exception {
         var oldKey = signer(old.succeed(adopt()));
@@ -242,7 +236,6 @@ class TakeoverIT {
         third.succeed("backup", "verify", "--all", "-c", "prod");
     }
 
-    @Tag("full")
     @Test
     void sharesThePredecessorsWithOtherManagers() throws Exception {
         var oldKey = signer(old.succeed(adopt()));
@@ -258,7 +251,6 @@ class TakeoverIT {
         }
     }
 
-    @Tag("full")
     @Test
     void escrowCarriesThePredecessors() throws Exception {
         var oldKey = signer(old.succeed(adopt("--escrow-recipient", RECIPIENT)));
@@ -280,7 +272,6 @@ class TakeoverIT {
                 .hasSize(2);
     }
 
-    @Tag("full")
     @Test
     void doesNotOverwriteTheEscrowOfAManagedCluster() throws Exception {
         old.create("prod", 1, "3.6.16");
@@ -299,7 +290,6 @@ class TakeoverIT {
         next.run(adopt("--trust", signer(old))).expectRefusal(6, "overwrite the escrow");
     }
 
-    @Tag("full")
     @Test
     void doesNotStopEncryptingIfClusterManifestIsMissing() throws Exception {
         old.succeed(adopt("--recipient", RECIPIENT));

@@ -9,7 +9,6 @@ import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.DebianPrograms;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,7 +64,6 @@ class MonitoringFilesIT {
     }
 
     @Test
-    @Tag("full")
     void everyDashboardQueryAndEveryMetricOfTheEtcdRulesReturnsData() throws Exception {
         var dashboard = new JsonMapper().readTree(FILES.resolve("grafana-dashboard.json"));
         var queries = new ArrayList<>(dashboard.findValuesAsString("expr"));

@@ -9,12 +9,12 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.ServerCertificate;
 import dev.quorate.tests.repair.DaemonTestCluster;
 
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,8 +69,8 @@ class NotificationsIT {
             stack.startPrometheus(quorate, address);
             await().atMost(DEADLINE).until(() -> !receiver.calls("/ping").isEmpty());
 
-            cluster.process("local-1").kill();
-            cluster.process("local-2").kill();
+            MemberProcess.killTogether(
+                    List.of(cluster.process("local-1"), cluster.process("local-2")));
 
             var own = receiver.await("/hook", QUORUM_LOST, "firing");
             assertThat(own.at("/labels/cluster").asString()).isEqualTo("prod");
@@ -78,8 +78,15 @@ class NotificationsIT {
             assertThat(own.at("/annotations/description").asString())
                     .startsWith("Run: quorate ")
                     .contains("Impact: writes and linearizable reads fail", "Backups: ");
-            assertThat(own.at("/annotations/summary").asString())
-                    .contains("quorum is lost; prod-1 and prod-2 are down");
+            assertThat(own.at("/annotations/summary").asString()).contains("quorum is lost");
+            // The members can die in the middle of an observation, so only a later one must name
+            // both.
+            await().atMost(DEADLINE)
+                    .untilAsserted(() ->
+                            assertThat(stack.activeAlerts().findValuesAsString("summary"))
+                                    .anyMatch(summary ->
+                                            summary.contains(
+                                                    "quorum is lost; prod-1 and prod-2 are down")));
             var forwarded = receiver.await("/direct", QUORUM_LOST, "firing");
             assertThat(own.path("fingerprint")).isEqualTo(forwarded.path("fingerprint"));
             assertThat(own.propertyNames()).hasSameElementsAs(forwarded.propertyNames());
@@ -103,7 +110,6 @@ class NotificationsIT {
     }
 
     @Test
-    @Tag("full")
     void deliversAcrossRestartsOfTheDaemonAndOfAlertmanager() throws Exception {
         try (var stack = new MonitoringStack(directory);
                 var down = new Receiver()) {
@@ -140,7 +146,6 @@ class NotificationsIT {
     }
 
     @Test
-    @Tag("full")
     void destructionRaisesAnAlertOnlyAfterItsCommandHasExited() throws Exception {
         var cluster = quorate.create("prod", 1, "3.6.16");
         configure("notifications: [{webhook: {url: '%s'}}]", receiver.url("/hook"));
@@ -162,7 +167,6 @@ class NotificationsIT {
     }
 
     @Test
-    @Tag("full")
     void heartbeatStopsWhileTheRpoIsMissedOrWithoutAnObjectiveWhileBackupsFail() throws Exception {
         var spec = quorate.create("prod", 1, "3.6.16").directory().resolve("cluster.yaml");
         var plain = Files.readString(spec);
@@ -188,7 +192,6 @@ class NotificationsIT {
     }
 
     @Test
-    @Tag("full")
     void permanentArchiveFailureSurvivesRetriesAndARestart() throws Exception {
         var record =
                 quorate.create("prod", 1, "3.6.16").directory().resolve("records/archiver.json");
@@ -212,7 +215,6 @@ class NotificationsIT {
     }
 
     @Test
-    @Tag("full")
     void reportsThatAClusterWithAnInvalidSpecIsNotMonitored() throws Exception {
         var spec = quorate.create("prod", 1, "3.6.16").directory().resolve("cluster.yaml");
         var valid = Files.readString(spec);
@@ -302,7 +304,6 @@ class NotificationsIT {
     }
 
     @Test
-    @Tag("full")
     void httpsReceiverNeedsATrustedCertificate() throws Exception {
         var certificate = ServerCertificate.selfSigned(directory, "ip:127.0.0.1");
         var server =

@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,7 +43,6 @@ class ContinuityIT {
         everyKindOfChange(VERSION);
     }
 
-    @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
     void archivesEveryKindOfChangeOnOtherVersions(String version) throws Exception {
@@ -131,7 +129,6 @@ class ContinuityIT {
 
     /// Replaces an unwatched member and then the watched member while the store is unavailable.
     @Test
-    @Tag("full")
     void continuesWhenMembersAreReplaced() throws Exception {
         try (var bench = ArchiveFixture.start(root, VERSION, 3);
                 var load = Load.prepare(bench)) {
@@ -287,7 +284,6 @@ class ContinuityIT {
     /// watch confirmation and the first message, inside a message, and finally between two
     /// fragments.
     @Test
-    @Tag("full")
     void resumesAfterConnectionIsCutAtAnyPoint() throws Exception {
         try (var bench = ArchiveFixture.start(root, VERSION, 1);
                 var relay = CuttingRelay.to(bench.cluster.member(1).endpoint());

@@ -90,7 +90,7 @@ class GapIT {
     /// Covers kills during the first snapshot, between data and manifest, and before and after each
     /// segment.
     @Test
-    @Tag("full")
+    @Tag("explore")
     void resumesAfterArchiverIsKilledAtAnyStoreCall() throws Exception {
         try (var bench = ArchiveFixture.start(root, VERSION, 1);
                 var load = Load.prepare(bench)) {
@@ -175,7 +175,6 @@ class GapIT {
 
     /// The backlog is three times the size of the heap.
     @Test
-    @Tag("full")
     void catchesUpOnBacklogLargerThanHeap() throws Exception {
         try (var bench = ArchiveFixture.start(root, VERSION, 1)) {
             try (var first = bench.archiver()) {
@@ -214,7 +213,7 @@ class GapIT {
 
     /// Twelve attempts with increasing backoff take several minutes.
     @Test
-    @Tag("full")
+    @Tag("explore")
     void uploadsEverythingAfterLongS3Outage() throws Exception {
         try (var server = S3Server.shared();
                 var relay = Relay.to(new Endpoint("127.0.0.1", server.endpoint().getPort()))) {

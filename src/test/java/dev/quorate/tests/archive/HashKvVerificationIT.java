@@ -15,7 +15,6 @@ import dev.quorate.backup.verify.BackupVerifier;
 import dev.quorate.backup.verify.BackupVerifier.Verdict;
 import dev.quorate.backup.verify.VerifyOptions;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,7 +36,6 @@ class HashKvVerificationIT {
         verifyOn("3.6.16");
     }
 
-    @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
     void snapshotAndChangesMatchHashKvOnOtherVersions(String version) throws Exception {

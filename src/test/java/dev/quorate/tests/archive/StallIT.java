@@ -12,7 +12,6 @@ import dev.quorate.tests.bench.PodWrites;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.PutOption;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +29,6 @@ import java.util.stream.IntStream;
 
 /// Tests a watch that is open but delivers little or nothing. The archiver's clock advances while
 /// it waits for the watch.
-@Tag("full")
 class StallIT {
     private static final String VERSION = "3.6.16";
     private static final int STEP_SECONDS = 5;

@@ -1,7 +1,9 @@
 package dev.quorate.tests.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.Disk;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -33,7 +35,7 @@ import java.util.stream.Stream;
 /// Injects member, disk and daemon faults in a seeded order while a client writes. No acknowledged
 /// write may be lost, only members that lost data may be replaced, and the cluster must end up
 /// healthy.
-@Tag("full")
+@Tag("explore")
 class ChaosIT {
     private static final long SEED = 20_261_124;
     private static final Duration LONG = Duration.ofMinutes(5);
@@ -54,31 +56,14 @@ class ChaosIT {
         LINKS_CUT
     }
 
-    /// Injects each fast fault once. The long run covers the slow faults.
-    @Test
-    void shortRunLosesNoWrites() throws Exception {
-        var faults =
-                new ArrayList<>(
-                        List.of(
-                                Fault.KILL,
-                                Fault.KILL_ALL,
-                                Fault.FREEZE,
-                                Fault.KILL_DAEMON,
-                                Fault.WIPE,
-                                Fault.ROLL_BACK));
-        Collections.shuffle(faults, new Random(SEED));
-        new ChaosRun(DaemonTestCluster.create(quorate, "storm"), SEED).run(faults.iterator());
-    }
-
     @Test
     void longRunLosesNoWrites() throws Exception {
-        var seed = Long.getLong("chaos.seed", SEED + 1);
+        assumeTrue(Volume.isSupported(), "requires permission to mount file systems");
+        var seed = TestTier.seed(SEED);
         var random = new Random(seed);
         var end = System.nanoTime() + LONG.toNanos();
         var faults = new ArrayList<>(List.of(Fault.values()));
-        if (!Volume.isSupported()) {
-            faults.remove(Fault.FULL_DISK);
-        }
+
         Collections.shuffle(faults, random);
         // Each fault once, then random faults until the time is up.
         new ChaosRun(DaemonTestCluster.create(quorate, "tempest"), seed)

@@ -26,8 +26,8 @@ import java.util.Random;
 class CrashSweepIT {
     private static final long SEED = 20_261_124;
 
-    /// For the default tier: how many kill points to sample from an operation, and how many it has.
-    /// The full tier covers every point of every operation.
+    /// How many kill points to sample from an operation, and how many it has. The tier `explore`
+    /// covers every point of every operation.
     private static final Map<Operation, int[]> POINTS =
             new EnumMap<>(
                     Map.of(
@@ -78,7 +78,7 @@ class CrashSweepIT {
         assertThat(points).isEqualTo(8);
     }
 
-    @Tag("full")
+    @Tag("explore")
     @ParameterizedTest
     @EnumSource
     void operationRecoversFromCrashAtEveryPoint(Operation operation) throws Exception {

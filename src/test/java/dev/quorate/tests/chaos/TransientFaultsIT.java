@@ -1,7 +1,9 @@
 package dev.quorate.tests.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.AdjustableClock;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.ManagerLinks;
@@ -12,7 +14,6 @@ import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.fixture.Relay;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.fixture.SlowDisk;
-import dev.quorate.tests.fixture.Volume;
 import dev.quorate.tests.repair.DaemonTestCluster;
 
 import org.awaitility.Awaitility;
@@ -25,16 +26,14 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.function.Consumer;
 
 /// Tests that faults without data loss never cause a member to be replaced.
-@Tag("full")
 class TransientFaultsIT {
-    private static final long SEED = 20_261_124;
+    private static final long SEED = TestTier.seed(20_261_124);
 
     /// One-way delay, shorter than the election timeout.
     private static final Duration LINK_DELAY = Duration.ofMillis(150);
@@ -44,8 +43,8 @@ class TransientFaultsIT {
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
-    /// Harmless faults and how often each is injected. The counts respect the daemon's limit of six
-    /// restarts per member and hour.
+    /// Harmless faults and how often the tier `explore` injects each. The counts respect the
+    /// daemon's limit of six restarts per member and hour.
     private enum Fault {
         MEMBER_FROZEN(4),
         MAJORITY_FROZEN(4),
@@ -55,9 +54,7 @@ class TransientFaultsIT {
         MACHINE_REBOOTED(2),
         LINK_CUT(2),
         LINK_ONE_WAY(2),
-        MANAGER_CUT_OFF(3),
-        DISK_SLOW(2),
-        DISK_FULL(2);
+        MANAGER_CUT_OFF(3);
 
         private final int times;
 
@@ -79,36 +76,54 @@ class TransientFaultsIT {
     private int victims;
 
     @Test
-    void thirtyFaultsCauseNoMembershipChange() throws Exception {
+    @Tag("sampled")
+    void processAndLinkFaultsCauseNoMembershipChange() throws Exception {
+        var random = new Random(SEED);
+        var faults = new ArrayList<Injection>();
+        for (var kind : Fault.values()) {
+            Injection fault = fixture -> inject(fixture, kind, random);
+            faults.addAll(Collections.nCopies(TestTier.sampleOr(1, kind.times), fault));
+        }
+        Collections.shuffle(faults, random);
+
+        assertTolerated(faults);
+    }
+
+    @Test
+    void fullDiskCausesNoMembershipChange() throws Exception {
+        assertTolerated(List.of(fixture -> fixture.fillDisk("local-1")));
+    }
+
+    @Test
+    void slowDiskCausesNoMembershipChange() throws Exception {
+        assertTolerated(List.of(TransientFaultsIT::slowDownADisk));
+    }
+
+    /// Starts a fault and ends it.
+    private interface Injection {
+        void inject(DaemonTestCluster fixture) throws Exception;
+    }
+
+    private void assertTolerated(List<Injection> faults) throws Exception {
         var fixture = DaemonTestCluster.create(quorate, "benign");
         daemon = fixture.startDaemon();
         fixture.awaitActiveDaemon(daemon().pid());
         var ids = ManagedCluster.each(fixture.status(), "id");
-        var random = new Random(SEED);
-        var kinds = new ArrayList<Fault>();
-        for (var kind : Fault.values()) {
-            kinds.addAll(Collections.nCopies(kind.times, kind));
-        }
-        Collections.shuffle(kinds, random);
-        // Full disks come last because they use up a member's hourly restarts.
-        kinds.sort(Comparator.comparing(Fault.DISK_FULL::equals));
-        assertThat(kinds).hasSize(30);
+
         try (var writer = RecordingWriter.to(fixture.cluster())) {
-            for (var kind : kinds) {
-                inject(fixture, kind, random);
+            for (var fault : faults) {
+                fault.inject(fixture);
                 fixture.awaitHealthy();
                 assertThat(ManagedCluster.each(fixture.status(), "id")).isEqualTo(ids);
             }
             writer.awaitProgress();
-            System.out.printf(
-                    "%d faults: longest write gap %d ms, %d writes acknowledged%n",
-                    kinds.size(), writer.longestGap().toMillis(), writer.acknowledged());
             writer.verifyAllPresent(fixture.cluster());
         }
         assertNoMembershipChange(fixture);
     }
 
     @Test
+    @Tag("sampled")
     void partitionedMembersAreNotReplaced() throws Exception {
         var fixture = DaemonTestCluster.create(quorate, "partitions");
         fixture.awaitActiveDaemon(fixture.startDaemon().pid());
@@ -117,7 +132,8 @@ class TransientFaultsIT {
         try (var links = PeerLinks.among(fixture.cluster());
                 var writer = RecordingWriter.to(fixture.cluster())) {
             for (var rift : Partition.values()) {
-                for (var role : List.of("leader", "follower")) {
+                for (var role :
+                        TestTier.sampleOr(List.of("leader"), List.of("leader", "follower"))) {
                     fixture.awaitHealthy();
                     var victim = hostOf(fixture, role);
                     applyPartition(links, rift, victim, others(fixture, victim));
@@ -132,10 +148,8 @@ class TransientFaultsIT {
             fixture.awaitHealthy();
             assertThat(ManagedCluster.each(fixture.status(), "id")).isEqualTo(ids);
             System.out.printf(
-                    "%d partitions: longest write gap %d ms, %d writes acknowledged%n",
-                    2 * Partition.values().length,
-                    writer.longestGap().toMillis(),
-                    writer.acknowledged());
+                    "partitions: longest write gap %d ms, %d writes acknowledged%n",
+                    writer.longestGap().toMillis(), writer.acknowledged());
             writer.verifyAllPresent(fixture.cluster());
         }
         assertNoMembershipChange(fixture);
@@ -226,6 +240,7 @@ class TransientFaultsIT {
 
     /// Split votes add terms, so the number of elections has only a lower bound.
     @Test
+    @Tag("explore")
     void killingLeaderTwentyTimesCausesOnlyElections() throws Exception {
         var fixture = DaemonTestCluster.create(quorate, "leaders");
         fixture.awaitActiveDaemon(fixture.startDaemon().pid());
@@ -290,14 +305,6 @@ class TransientFaultsIT {
                             random);
             case MANAGER_CUT_OFF ->
                     injectLinkFault(fixture, relays -> relays.forEach(Relay::cut), random);
-            case DISK_SLOW -> slowDown(one, random);
-            case DISK_FULL -> {
-                if (Volume.isSupported()) {
-                    fixture.fillDisk("local-%d".formatted(1 + victims++ % 3));
-                } else {
-                    freezeInstead(kind, one, random);
-                }
-            }
         }
     }
 
@@ -314,21 +321,12 @@ class TransientFaultsIT {
         }
     }
 
-    private static void slowDown(MemberProcess member, Random random) throws Exception {
-        var disk = SlowDisk.under(member);
-        if (disk.isPresent()) {
-            try (var _ = disk.get()) {
-                outlastGrace(random);
-            }
-        } else {
-            freezeInstead(Fault.DISK_SLOW, member, random);
+    private static void slowDownADisk(DaemonTestCluster fixture) throws Exception {
+        var disk = SlowDisk.under(fixture.cluster().process("local-1"));
+        assumeTrue(disk.isPresent(), "needs root and a cgroup that throttles a block device");
+        try (var _ = disk.orElseThrow()) {
+            outlastGrace(new Random(SEED));
         }
-    }
-
-    private static void freezeInstead(Fault kind, MemberProcess member, Random random)
-            throws Exception {
-        System.out.printf("%s is not supported on this machine; freezing a member instead%n", kind);
-        freeze(List.of(member.pid()), random);
     }
 
     private RunningCommand daemon() {

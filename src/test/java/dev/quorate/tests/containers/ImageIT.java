@@ -11,7 +11,6 @@ import dev.quorate.tests.hosts.TestHosts;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import tools.jackson.databind.json.JsonMapper;
@@ -21,7 +20,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 
 /// Tests the image of `-Pdist` with Docker.
-@Tag("full")
 class ImageIT {
     private static final String IMAGE = Artifacts.IMAGE;
     private static final String HOST_ADVICE = "(?s).*(systemd|daemon install|apt\\b|Debian|sudo).*";

@@ -12,7 +12,6 @@ import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
 import dev.quorate.tests.inspection.EncryptionFixture;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +24,6 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /// Rebuilds a kubeadm control plane with encryption at rest from the backup store alone.
-@Tag("full")
 public class KubeadmRebuildIT {
     private static final String PKI = "/etc/kubernetes/pki/";
     private static final String STOPPED = "/etc/kubernetes/manifests/.quorate-stopped/";

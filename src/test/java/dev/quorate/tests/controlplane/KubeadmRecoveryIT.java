@@ -8,7 +8,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.kubeadm.KubeadmRestoreIT;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -16,7 +15,6 @@ import java.io.IOException;
 import java.time.Duration;
 
 /// Recovers the quorum of a kubeadm cluster with two nodes, and follows the printed commands.
-@Tag("full")
 class KubeadmRecoveryIT {
     private static final Duration DEADLINE = Duration.ofMinutes(15);
     private static final String RECOVER = "dr recover-quorum -c prod --confirm prod";

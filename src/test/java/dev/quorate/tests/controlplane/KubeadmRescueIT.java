@@ -10,7 +10,6 @@ import dev.quorate.tests.hosts.DebianPackage;
 import dev.quorate.tests.hosts.KubeadmCluster;
 import dev.quorate.tests.hosts.TestHost;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,7 +20,6 @@ import java.util.List;
 
 /// Rescues the damaged database of a kubeadm control plane that has no backup and was never
 /// adopted.
-@Tag("full")
 class KubeadmRescueIT {
     private static final String KUBECTL = "export KUBECONFIG=/etc/kubernetes/admin.conf; ";
     private static final String RESCUE =

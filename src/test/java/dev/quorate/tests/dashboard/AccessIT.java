@@ -10,7 +10,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.hosts.TestHosts;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,7 +46,6 @@ class AccessIT {
     }
 
     @Test
-    @Tag("full")
     void doesNotPrintTheAddressOfAnEarlierDaemon() throws Exception {
         var first = start("--listen", "127.0.0.1:0");
         quorate.succeed("ui");
@@ -80,7 +78,6 @@ class AccessIT {
     }
 
     @Test
-    @Tag("full")
     void anotherMachineNeedsTlsExceptForMetrics() throws Exception {
         try (var hosts = TestHosts.start(1)) {
             var client = hosts.host(1);

@@ -12,17 +12,28 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/// The `chromium` on the PATH, driven by Playwright. It resolves no host names, so it reaches only
-/// the addresses that a test opens.
+/// The Chromium or Chrome on the PATH, driven by Playwright. It resolves no host names, so it
+/// reaches only the addresses that a test opens.
 record Chromium(Playwright playwright, Browser browser) implements AutoCloseable {
-    /// Skips the test if Chromium is not installed.
+    private static final List<String> PROGRAMS =
+            List.of("chromium", "chromium-browser", "google-chrome");
+
+    /// Skips the test if no browser is installed.
     static Chromium start() {
         var program =
                 Arrays.stream(System.getenv("PATH").split(":"))
-                        .map(directory -> Path.of(directory, "chromium"))
+                        .flatMap(directory ->
+                                PROGRAMS.stream().map(name -> Path.of(directory, name)))
                         .filter(Files::isExecutable)
                         .findFirst();
-        assumeTrue(program.isPresent(), "chromium is missing: apt-get install chromium");
+        assumeTrue(program.isPresent(), "no browser was found: install chromium or google-chrome");
+        // The browser writes crash reports and a certificate database to the home directory.
+        var environment =
+                Map.of(
+                        "PATH",
+                        System.getenv("PATH"),
+                        "HOME",
+                        Path.of("target").toAbsolutePath().toString());
         var playwright =
                 Playwright.create(
                         new Playwright.CreateOptions()
@@ -31,6 +42,7 @@ record Chromium(Playwright playwright, Browser browser) implements AutoCloseable
             var options =
                     new BrowserType.LaunchOptions()
                             .setExecutablePath(program.orElseThrow())
+                            .setEnv(environment)
                             .setArgs(
                                     List.of(
                                             "--disable-gpu",

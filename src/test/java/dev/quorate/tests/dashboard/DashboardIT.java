@@ -10,6 +10,7 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -68,6 +69,8 @@ class DashboardIT {
     }
 
     @Test
+    @Tag("journey")
+    @Tag("smoke")
     void operatorLogsInSeesAMemberFailAndRecoverAndRestoresDeletedKeys() throws Exception {
         try (var chromium = Chromium.start()) {
             var page = chromium.browser().newPage();
@@ -165,6 +168,7 @@ class DashboardIT {
     }
 
     @Test
+    @Tag("journey")
     void everyPathMatchesTheOpenApiDocumentAndShowsNoValues() throws Exception {
         await("key sizes")
                 .atMost(DEADLINE)

@@ -6,6 +6,7 @@ import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
+@Tag("sampled")
 class AlarmIT {
     static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
 

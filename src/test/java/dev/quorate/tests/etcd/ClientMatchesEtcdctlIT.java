@@ -46,7 +46,7 @@ import java.util.concurrent.ConcurrentHashMap;
 @ParameterizedClass
 @FieldSource("VERSIONS")
 class ClientMatchesEtcdctlIT {
-    static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
+    static final List<String> VERSIONS = EtcdTestBinaries.SUPPORTED;
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
     private static final JsonMapper JSON = new JsonMapper();

@@ -13,6 +13,7 @@ import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
+@Tag("sampled")
 class KeyValuesIT {
     static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
 

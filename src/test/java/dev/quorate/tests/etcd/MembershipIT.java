@@ -23,7 +23,7 @@ import java.util.List;
 /// Tests adding, promoting and removing a learner, including each refusal by etcd. Uses a single
 /// voter, because larger clusters must be healthy for five seconds before a membership change.
 class MembershipIT {
-    static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
+    static final List<String> VERSIONS = EtcdTestBinaries.SUPPORTED;
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 

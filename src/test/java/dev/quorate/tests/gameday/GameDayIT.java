@@ -1,5 +1,6 @@
 package dev.quorate.tests.gameday;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.SystemdEtcd;
@@ -7,6 +8,7 @@ import dev.quorate.tests.servers.Fleet;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,13 +30,8 @@ class GameDayIT {
         MemberProcess.killAll(root);
     }
 
-    /// A killed restore with an earlier state, and the loss of the manager and all members.
-    static LongStream defaultSeeds() {
-        return seeds("7,9");
-    }
-
-    static LongStream moreSeeds() {
-        return seeds("2,5,8,10,12,16,24,26,1539,10000,10006");
+    static LongStream localSeeds() {
+        return seeds("2,5,7,8,10,12,16,24,26,1539,10000,10006");
     }
 
     static LongStream serverSeeds() {
@@ -46,34 +43,38 @@ class GameDayIT {
     }
 
     private static LongStream seeds(String fixed) {
-        return Stream.of(System.getProperty("gameday.seeds", fixed).split(","))
+        var explored = Long.toString(TestTier.seed(1) % Scenario.FIRST_POWER_CUT);
+        return Stream.of(
+                        System.getProperty("gameday.seeds", TestTier.sampleOr(fixed, explored))
+                                .split(","))
                 .map(range -> range.split("-"))
                 .flatMapToLong(ends ->
                         LongStream.rangeClosed(
                                 Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1])));
     }
 
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("defaultSeeds")
-    void printedCommandsRecoverTheCluster(long seed) {
-        play(seed, new Site.Local(root.resolve("data")));
+    /// The manager and all members are lost.
+    @Test
+    @Tag("journey")
+    void printedCommandsRecoverTheCluster() {
+        play(9, new Site.Local(root.resolve("data")));
     }
 
-    @Tag("full")
+    @Tag("sampled")
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("moreSeeds")
+    @MethodSource("localSeeds")
     void printedCommandsRecoverFromMoreDisasters(long seed) {
         play(seed, new Site.Local(root.resolve("data")));
     }
 
-    @Tag("full")
+    @Tag("sampled")
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("serverSeeds")
     void printedCommandsRecoverServers(long seed) throws Exception {
         play(seed, new Site.Servers(Fleet.shared().reset()));
     }
 
-    @Tag("full")
+    @Tag("sampled")
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("unitSeeds")
     void printedCommandsRecoverAdoptedSystemdUnits(long seed) throws Exception {
@@ -81,6 +82,12 @@ class GameDayIT {
             etcd.copyCertificate(root.resolve("client"));
             play(seed, new Site.Units(etcd, root.resolve("client")));
         }
+    }
+
+    @Test
+    @Tag("explore")
+    void printedCommandsRecoverFromAPowerCut() {
+        play(Scenario.FIRST_POWER_CUT + TestTier.seed(1), new Site.Local(root.resolve("data")));
     }
 
     @SuppressWarnings("SystemOut")

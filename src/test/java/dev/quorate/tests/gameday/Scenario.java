@@ -83,7 +83,7 @@ record Scenario(
     }
 
     /// Seeds from here on begin with a power cut, which needs local hosts.
-    private static final long FIRST_POWER_CUT = 10_000;
+    static final long FIRST_POWER_CUT = 10_000;
 
     /// Leaves the survivor with large log entries, and with a removed member in its log.
     private static final List<Step> BEFORE_POWER_CUT =

@@ -17,7 +17,6 @@ import dev.quorate.tests.installation.Guide;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +27,6 @@ import java.time.Duration;
 import java.util.Map;
 
 /// Installs the chart on a real Kubernetes node, and runs the commands that its notes print.
-@Tag("full")
 class HelmInstallIT {
     @TempDir private static Path directory;
 

@@ -2,14 +2,12 @@ package dev.quorate.tests.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests that the faults of [TestHosts] have their intended effect.
-@Tag("full")
 class HostFixtureIT {
     @Test
     void hostsCanBeDisconnectedRestartedAndReplaced() throws Exception {

@@ -20,7 +20,6 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +37,6 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /// Tests what a daemon records about a cluster, and the restore plans that are based on it.
-@Tag("full")
 class ActivityIT {
     private static final String NAME = ArchivedCluster.NAME;
     private static final Duration DEADLINE = Duration.ofSeconds(90);

@@ -8,7 +8,6 @@ import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -23,7 +22,6 @@ import java.util.Map;
 import java.util.UUID;
 
 /// Tests drills that are killed or whose scratch cluster does not match the backup.
-@Tag("full")
 class DrillIT {
     private static final String VERSION = "3.6.16";
 

@@ -7,7 +7,6 @@ import dev.quorate.tests.fixture.MemberProcess;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,7 +18,6 @@ import java.util.List;
 
 /// Tests key restores and drills with encrypted backups. Both work with an identity and write
 /// nothing without one.
-@Tag("full")
 class EncryptedKeyRestoreAndDrillIT {
     private static final int KEYS = 5;
 

@@ -1,6 +1,7 @@
 package dev.quorate.tests.inspection;
 
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.tests.fixture.AgeKeys;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 
-/// Generates age identities with age-keygen, and specs that encrypt backups for them.
+/// Generates age identities, and specs that encrypt backups for them.
 ///
 /// @param identity decrypts the backups
 /// @param recovery decrypts the escrow file
@@ -28,7 +29,7 @@ public record EncryptionFixture(
                 new Path[] {
                     identities.identity, identities.recovery, identities.unrelatedIdentity
                 }) {
-            identities.shell("age-keygen -o '%s'".formatted(file));
+            AgeKeys.generate(file);
         }
         return identities;
     }
@@ -99,6 +100,6 @@ public record EncryptionFixture(
     }
 
     public String recipient(Path of) throws Exception {
-        return shell("age-keygen -y '%s'".formatted(of)).strip();
+        return AgeKeys.recipientOf(of);
     }
 }

@@ -55,6 +55,7 @@ class EscrowIT {
     }
 
     @Test
+    @Tag("journey")
     void recoversManagerAndClusterAfterTotalLoss() throws Exception {
         create();
         // This client keeps the certificate that the lost manager issued.
@@ -82,7 +83,6 @@ class EscrowIT {
         assertThat(status(next, "dev")).contains("HEALTHY").doesNotContain("Escrow");
     }
 
-    @Tag("full")
     @Test
     void refusesWrongKeysDamageAndExistingStateAndResumes() throws Exception {
         create();
@@ -117,7 +117,6 @@ class EscrowIT {
         recover(trust).expectRefusal(6, "already has state");
     }
 
-    @Tag("full")
     @Test
     void warnsWhileStoreIsDownAndDaemonCatchesUp() throws Exception {
         create();
@@ -146,7 +145,6 @@ class EscrowIT {
         assertThat(recover(trust).expect(0).err()).contains("other CAs than the escrow has");
     }
 
-    @Tag("full")
     @Test
     void archiveContinuesAfterRecovery() throws Exception {
         create();
@@ -182,7 +180,6 @@ class EscrowIT {
         daemon.kill();
     }
 
-    @Tag("full")
     @Test
     void commandSucceedsIfStoreNeverResponds() throws Exception {
         try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
@@ -200,7 +197,6 @@ class EscrowIT {
         }
     }
 
-    @Tag("full")
     @Test
     void outdatedEscrowTakesNewerSpecAndRunningSize() throws Exception {
         var file = keys.writeSpec(root, 3, "    store: file://" + store);
@@ -225,7 +221,6 @@ class EscrowIT {
         assertThat(run(next, "cluster plan -c dev").out()).doesNotContainIgnoringCase("remove");
     }
 
-    @Tag("full")
     @Test
     void recoversTrustedAdoptedClustersAndListsOthers() throws Exception {
         try (var etcd =
@@ -268,7 +263,6 @@ class EscrowIT {
         }
     }
 
-    @Tag("full")
     @Test
     void recoversManagerOfServersWithTheirHostKeys() throws Exception {
         var fleet = Fleet.shared().reset();

@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.S3Server;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -117,7 +116,6 @@ class RecoveryProtectionIT {
     }
 
     @Test
-    @Tag("full")
     void restoreUnderSameNameContinuesTheRepository() throws Exception {
         var store = "file://" + Files.createDirectory(directory.resolve("store"));
         var file =
@@ -157,7 +155,6 @@ class RecoveryProtectionIT {
     }
 
     @Test
-    @Tag("full")
     void suggestedRestoreOfDestroyedClusterContinuesTheDefaultStore() {
         succeed("cluster create dev --local 1");
         var old = backUp("dev");
@@ -173,7 +170,6 @@ class RecoveryProtectionIT {
     }
 
     @Test
-    @Tag("full")
     void otherDataUnderADestroyedNameLeavesItsBackupsAlone() {
         succeed("cluster create dev --local 1");
         backUp("dev");
@@ -192,7 +188,6 @@ class RecoveryProtectionIT {
     }
 
     @Test
-    @Tag("full")
     void restoresOntoIpv6Addresses() throws Exception {
         assumeTrue(
                 NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null,

@@ -13,7 +13,6 @@ import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.S3Server;
 
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,7 +32,6 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// Causes each incident that the runbook covers, and recovers by running the runbook's commands.
-@Tag("full")
 class RunbookIT {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Set<Integer> DONE_OR_WARNED = Set.of(0, 3);

@@ -7,7 +7,6 @@ import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,7 +20,6 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /// Runs `quorate demo` from start to finish.
-@Tag("full")
 class DemoIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 

@@ -84,7 +84,6 @@ class LauncherIT {
     }
 
     @Test
-    @Tag("full")
     void runsFromPackageThroughSymlink() throws Exception {
         Path link =
                 Files.createSymbolicLink(directory.resolve("q"), packaged.resolve("bin/quorate"));
@@ -119,7 +118,6 @@ class LauncherIT {
     }
 
     @Test
-    @Tag("full")
     void customGarbageCollectorOverridesDefault() throws Exception {
         var environment = Map.of("QUORATE_JAVA_OPTS", "-Xmx300m -XX:+UseParallelGC");
 

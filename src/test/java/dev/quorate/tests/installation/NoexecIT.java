@@ -10,7 +10,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -84,7 +83,6 @@ class NoexecIT {
     }
 
     @Test
-    @Tag("full")
     void createsArchivesVerifiesAndRestores() throws Exception {
         run("", "cluster create dev --local 1").expect(0);
         var daemon = start("", "daemon run --listen off");
@@ -105,7 +103,6 @@ class NoexecIT {
     }
 
     @Test
-    @Tag("full")
     void reportsLibraryThatCannotBeLoaded() throws Exception {
         var problem = "cannot load the zstd library";
         quorate.create("dev", 1, VERSION);
@@ -131,7 +128,6 @@ class NoexecIT {
     }
 
     @Test
-    @Tag("full")
     void refusesToRunEtcdFromNoexecCache() throws Exception {
         var cache = "unset QUORATE_ETCD_BIN; export QUORATE_CACHE=\"$QUORATE_HOME/cache\"";
         var install =

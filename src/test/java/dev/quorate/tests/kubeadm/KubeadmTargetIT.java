@@ -13,7 +13,6 @@ import dev.quorate.tests.restores.DataTargetContract;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -23,7 +22,6 @@ import java.util.Optional;
 
 /// Runs the contract on a kubeadm control plane. The contract runs first, on data that was never
 /// restored.
-@Tag("full")
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class KubeadmTargetIT extends DataTargetContract {
     @AutoClose private static KubeadmCluster kubernetes;

@@ -10,7 +10,6 @@ import dev.quorate.tests.hosts.ControlPlane;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +28,6 @@ import java.util.Base64;
 import java.util.List;
 
 /// Compares the objects in backups with those that a real API server returns.
-@Tag("full")
 class KubeObjectsIT {
     private static final JsonMapper JSON = new JsonMapper();
     private static final String POD =

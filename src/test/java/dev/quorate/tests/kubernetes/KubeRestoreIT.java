@@ -16,7 +16,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -164,7 +163,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void plansTheRestoreOfANamespaceOnTheTimeline() throws Exception {
         create(
                 "spike",
@@ -196,7 +194,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     @Order(1) // The plan lists only the ten largest incidents, so other tests would hide this one.
     void nameWithALineBreakStaysOneArgumentOnTheTimeline() throws Exception {
         var name = "x\nquorate version; touch X #";
@@ -228,7 +225,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void bindsClaimsToSurvivingVolumesAndSkipsFinishedPods() throws Exception {
         var volume =
                 "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {capacity:"
@@ -285,7 +281,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void refusesWhileTheNamespaceIsTerminating() throws Exception {
         create(
                 "stuck",
@@ -316,7 +311,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void restoresOneObjectAndReportsRejections() throws Exception {
         var service =
                 "{apiVersion: v1, kind: Service, metadata: {name: %s}, spec: {type: NodePort,"
@@ -358,7 +352,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void refusesRawKeysUnlessOverridden() throws Exception {
         create(
                 "raw",
@@ -397,7 +390,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void restoresTheBackupOfAnotherClusterOnlyAfterConfirmationByName() throws Exception {
         create("moved", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
         // For one revision, the history is that of a cluster with another UID.
@@ -423,7 +415,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void reportsForbiddenObjectsAndContinues() throws Exception {
         create(
                 "denied",
@@ -477,7 +468,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void finishesAfterItWasKilled() throws Exception {
         create("killed", "{apiVersion: example.com/v1, kind: Widget, metadata: {name: gear}}\n");
         var owned =
@@ -515,7 +505,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void restoresObjectsThatKubernetesCompletes() throws Exception {
         create(
                 "special",
@@ -550,7 +539,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void includesEndpointsAndReportsUnreadableObjectsThatMayBeOwned() throws Exception {
         create(
                 "external",
@@ -576,7 +564,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void printsADeletedJobSoThatKubectlCreatesIt() throws Exception {
         create(
                 "batch",
@@ -598,7 +585,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void restoresWhatTheResourcesOfADefinitionOwnInAServedVersion() throws Exception {
         plane.apply(definition("Store"));
         plane.kubectl("wait", "crd/stores.example.com", "--for=condition=Established");
@@ -653,7 +639,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void keepsTheAddressesAndPortsThatAreFree() throws Exception {
         create(
                 "ports",
@@ -681,7 +666,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void keepsTheFirstAddressIfTheSecondIsTaken() throws Exception {
         var service =
                 "{apiVersion: v1, kind: Service, metadata: {name: %s}, spec: {ipFamilyPolicy:"
@@ -704,7 +688,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void namesTheWebhookThatRejectsItsOwnServer() throws Exception {
         create(
                 "policy",
@@ -739,7 +722,6 @@ class KubeRestoreIT {
     }
 
     @Test
-    @Tag("full")
     void restoresOneTenantAndABuiltInKindOfAnOldVersion() throws Exception {
         plane.kubectl("create", "namespace", "shared");
         var key = "/tenant-a/roles/shared/reader";

@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.ControlPlane;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +28,6 @@ import java.util.TreeMap;
 
 /// Reads objects that a real API server has encrypted, with the keys in the saved control plane
 /// files. `KubeadmRebuildIT` shows that a real node's files are saved across a key rotation.
-@Tag("full")
 class SavedKeysIT {
     /// The Secret's value, `hunter2`, in base64.
     private static final String PASSWORD = "aHVudGVyMg==";

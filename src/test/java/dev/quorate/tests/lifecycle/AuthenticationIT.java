@@ -6,6 +6,7 @@ import dev.quorate.tests.fixture.InProcessCli;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 
 /// Tests clusters with etcd authentication enabled. Members must not be reported as down, and
 /// permission errors must explain the fix.
+@Tag("sampled")
 class AuthenticationIT {
     private static final String[] ROOT = {"--user", "root:sesame"};
 

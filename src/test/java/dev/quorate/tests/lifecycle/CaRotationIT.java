@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.servers.Fleet;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -36,7 +35,6 @@ class CaRotationIT {
     }
 
     @Test
-    @Tag("full")
     void replacesTheCasOnServersAndResumesAfterAKill() throws Exception {
         rotateUnderLoad(Fleet.shared().reset().create(quorate, "prod", 3, 3), true);
     }
@@ -76,7 +74,6 @@ class CaRotationIT {
     }
 
     @Test
-    @Tag("full")
     void rollbackWithdrawsTrustFromTheNewCa() throws Exception {
         var cluster = quorate.create("prod", 3, "3.6.16");
         var old = issue("old");
@@ -94,7 +91,6 @@ class CaRotationIT {
     }
 
     @Test
-    @Tag("full")
     void replacesExpiredCasAndKeepsTheData() throws Exception {
         var cluster = quorate.create("prod", 3, "3.6.16");
         try (var writer = RecordingWriter.to(cluster)) {

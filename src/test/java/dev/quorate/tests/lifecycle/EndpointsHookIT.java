@@ -9,7 +9,6 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -92,7 +91,6 @@ class EndpointsHookIT {
     }
 
     @Test
-    @Tag("full")
     void daemonRepairsDespiteFailingHookAndCatchesUpLater() throws Exception {
         Files.createFile(broken);
         quorate.run("cluster", "apply", "-c", "prod", "-f", spec.toString(), "--yes").expect(3);

@@ -7,7 +7,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,7 +73,6 @@ class InterruptedIT {
     }
 
     @Test
-    @Tag("full")
     void terminatedDemoCleansUp() throws Exception {
         var stage = Files.createDirectory(directory.resolve("stage"));
         var demo = start("-Djava.io.tmpdir=" + stage, "quorate", "demo");

@@ -12,7 +12,6 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -50,7 +49,6 @@ class InvalidCertificatesIT {
     }
 
     @Test
-    @Tag("full")
     void clusterWhoseCertificatesExpiredWhileItWasDownStartsAfterRenewal() throws Exception {
         var cluster = quorate.create("dev", 3, "3.6.16");
         cluster.memberProcesses().forEach(MemberProcess::kill);
@@ -66,7 +64,6 @@ class InvalidCertificatesIT {
     }
 
     @Test
-    @Tag("full")
     void caThatIsNotYetValidPointsToTheClock() throws Exception {
         var pki = quorate.create("dev", 1, "3.6.16").directory().resolve("pki");
         CertificateAuthority.create("dev", "peer CA", Duration.ofDays(9), ahead)
@@ -91,12 +88,13 @@ class InvalidCertificatesIT {
     /// Checks that `cluster status` and `cluster apply` agree, and returns their remedy.
     private String expectReported(String problem) {
         var status = status().expect(10);
-        assertThat(text(status)).contains(problem).doesNotContain("busy machine", "cluster apply");
+        assertThat(text(status)).contains(problem).doesNotContain("cluster apply");
         var remedy =
                 quorate.run("cluster", "status", "dev", "-o", "json")
                         .json()
                         .path("next")
                         .asString();
+        assertThat(text(status)).contains("Next: " + remedy.replaceAll("\\s+", " "));
         var apply =
                 quorate.run("cluster", "apply", "-c", "dev", "--yes")
                         .expectRefusal(6, "TLS connections fail");

@@ -2,6 +2,7 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -17,9 +18,9 @@ import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 
-/// Kills commands with SIGKILL at each line of their journal. Running the command again must
+/// Kills commands with SIGKILL at several lines of their journal. Running the command again must
 /// complete it, with no duplicate steps, lost writes or orphaned members.
-@Tag("full")
+@Tag("sampled")
 class KilledCommandIT {
     /// Slightly fewer than the lines of a complete run, because near the end a command may exit
     /// before it is killed.
@@ -45,7 +46,7 @@ class KilledCommandIT {
     /// Line 0 covers a kill before the journal exists, while certificates are being issued.
     @Test
     void repeatingKilledCreateBootstrapsOneCluster() throws Exception {
-        for (var lines = 0; lines < LINES_CREATE; lines++) {
+        for (int lines : TestTier.killPoints(0, LINES_CREATE)) {
             killCreate(lines);
         }
     }
@@ -76,7 +77,7 @@ class KilledCommandIT {
         var cluster = sharedCluster();
         var status = cluster.status();
         try (var writer = RecordingWriter.to(cluster)) {
-            for (var lines = 1; lines < LINES_REPLACE; lines++) {
+            for (int lines : TestTier.killPoints(1, LINES_REPLACE)) {
                 var victim = status.path("members").path(lines % 3);
                 killAndRepeat(
                         lines,
@@ -100,7 +101,7 @@ class KilledCommandIT {
     @Test
     void repeatingKilledScaleReachesTargetSize() throws Exception {
         try (var writer = RecordingWriter.to(sharedCluster())) {
-            for (var lines = 1; lines < LINES_GROW; lines++) {
+            for (int lines : TestTier.killPoints(1, LINES_GROW)) {
                 killScale(writer, 5, lines);
                 // Shrinking has fewer lines, so cycle through them.
                 killScale(writer, 3, 1 + lines % (LINES_SHRINK - 1));

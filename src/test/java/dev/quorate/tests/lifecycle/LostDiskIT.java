@@ -21,11 +21,11 @@ class LostDiskIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
+    @Tag("journey")
     void replacesWipedMemberUnderLoad() throws Exception {
         replacesAWipedMember("3.6.16");
     }
 
-    @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
     void replacesWipedMemberOnOtherVersions(String version) throws Exception {

@@ -8,6 +8,7 @@ import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,6 +22,7 @@ class MemberCommandsIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
+    @Tag("journey")
     void memberChangesLoseNoAcknowledgedWrite() throws Exception {
         var cluster = quorate.create(NAME, 3, "3.6.16");
         try (var writer = RecordingWriter.to(cluster)) {

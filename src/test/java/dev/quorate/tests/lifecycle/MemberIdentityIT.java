@@ -9,7 +9,6 @@ import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -67,7 +66,6 @@ class MemberIdentityIT {
         }
     }
 
-    @Tag("full")
     @Test
     void wipedMemberDoesNotVoteForLaggingMember() throws Exception {
         var cluster = quorate.create("lagging", 3, "3.6.16");
@@ -96,7 +94,6 @@ class MemberIdentityIT {
         }
     }
 
-    @Tag("full")
     @Test
     void dataOfDestroyedClusterCannotJoinRecreatedCluster() throws Exception {
         var first = quorate.create("reborn", 3, "3.6.16");
@@ -144,7 +141,6 @@ class MemberIdentityIT {
     }
 
     /// Covers hosts of the old cluster that were never stopped or that come back.
-    @Tag("full")
     @Test
     void membersOfOldClusterCannotJoinRestoredCluster() throws Exception {
         var manager = new InProcessCli(quorate.stateRoot());

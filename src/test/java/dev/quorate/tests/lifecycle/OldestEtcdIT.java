@@ -7,7 +7,7 @@ import dev.quorate.tests.fixture.Quorate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// A smoke test of etcd 3.4. The other tests of the default tier use 3.6.
+/// Creates, backs up and restores a cluster of the oldest supported etcd.
 class OldestEtcdIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 

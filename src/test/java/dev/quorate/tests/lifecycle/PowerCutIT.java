@@ -9,7 +9,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -50,7 +49,6 @@ class PowerCutIT {
     }
 
     @Test
-    @Tag("full")
     void restartsMembersInAnyOrderAndIgnoresReusedPids() throws Exception {
         var cluster = quorate.create("power", 3, "3.6.16");
         var before = cluster.status();

@@ -10,7 +10,6 @@ import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.Volume;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -36,7 +35,6 @@ class RiskConditionsIT {
     }
 
     @Test
-    @Tag("full")
     void drillAndStatusReportAFullDisk() throws Exception {
         try (var _ = Volume.empty(quorate.stateRoot().resolve("data"), 600 << 20)) {
             var cluster = quorate.create("dev", 1, "3.6.16");

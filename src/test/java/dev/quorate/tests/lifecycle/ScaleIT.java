@@ -8,9 +8,9 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
@@ -19,12 +19,13 @@ import java.util.List;
 class ScaleIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
-    @Test
-    void scalesUpAndDownWithoutLosingWrites() throws Exception {
-        growsAndShrinks("3.6.16", List.of(3, 1));
+    @ParameterizedTest
+    @FieldSource("dev.quorate.tests.fixture.EtcdTestBinaries#SUPPORTED")
+    void scalesUpAndDownWithoutLosingWrites(String version) throws Exception {
+        growsAndShrinks(version, List.of(3, 1));
     }
 
-    @Tag("full")
+    @Tag("explore")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.3"})
     void scalesToSevenAndBackOnAllVersions(String version) throws Exception {

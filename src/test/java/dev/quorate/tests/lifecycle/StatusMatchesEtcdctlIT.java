@@ -41,11 +41,12 @@ class StatusMatchesEtcdctlIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
+    @Tag("journey")
     void statusMatchesEtcdctlAndDestroyLeavesNoProcesses() throws Exception {
         compareWithEtcdctl("3.6.16");
     }
 
-    @Tag("full")
+    @Tag("explore")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
     void statusMatchesEtcdctlOnOtherVersions(String version) throws Exception {

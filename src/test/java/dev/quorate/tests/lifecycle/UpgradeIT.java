@@ -14,7 +14,6 @@ import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.fixture.Volume;
 
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -117,7 +116,6 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("full")
     void cancelsDowngradeWhoseFirstMemberFailsToStart() throws Exception {
         var cluster = BREAKABLE.create("down", 3, NEW);
         Files.writeString(BROKEN, "%1$s down-1\n%1$s down-2\n%1$s down-3\n".formatted(OLD));
@@ -133,7 +131,6 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("full")
     void archivesThroughTheWholeChainAndTwoDowngrades() throws Exception {
         var cluster = quorate.create("chain", 3, "3.4.23");
         quorate.start("daemon", "run", "--listen", "off");
@@ -192,7 +189,6 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("full")
     void refusesUpgradeWithMemberDownOrWithAuthenticationOn34() throws Exception {
         var cluster = quorate.create("old", 3, "3.4.23");
         cluster.memberProcesses().getFirst().kill();
@@ -218,7 +214,6 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("full")
     void repairsHalfUpgradedClusterWithEachMembersVersionAndResumes() throws Exception {
         var cluster = quorate.create("half", 3, OLD);
 
@@ -257,7 +252,6 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("full")
     void refusesUpgradeWithRemovedFlagOrV2Data() throws Exception {
         var cluster = quorate.create("v2", 1, "3.5.35");
         var plain = storedSpec(cluster);
@@ -308,7 +302,6 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("full")
     void rollsBackInvalidFlagAndResumesKilledChangeOfFlags() throws Exception {
         var cluster = quorate.create("flags", 3, OLD);
         var plain = storedSpec(cluster);
@@ -358,7 +351,6 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("full")
     void refusesUpgradeWithLittleDiskSpace() throws Exception {
         var cluster = quorate.create("tight", 1, OLD);
         try (var volume = Volume.under(new Disk(cluster, "local-1"))) {

@@ -10,7 +10,6 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Tests maintenance of external three-member clusters.
-@Tag("full")
 class ExternalMaintenanceIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 

@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -145,7 +144,6 @@ class ManagedMaintenanceIT {
     }
 
     @Test
-    @Tag("full")
     void loadTestReportsWritesThatDisappear() throws Exception {
         var test =
                 QUORATE.start("cluster loadtest -c prod --rate 100 --duration 6s --yes".split(" "));
@@ -161,7 +159,6 @@ class ManagedMaintenanceIT {
     }
 
     @Test
-    @Tag("full")
     void keysOfKilledLoadTestExpire() throws Exception {
         var test =
                 QUORATE.start("cluster loadtest -c prod --rate 10 --duration 1m --yes".split(" "));
@@ -172,7 +169,6 @@ class ManagedMaintenanceIT {
     }
 
     @Test
-    @Tag("full")
     void resumesKilledDefragmentation() throws Exception {
         fragment();
         try (var writer = RecordingWriter.to(cluster)) {
@@ -205,7 +201,6 @@ class ManagedMaintenanceIT {
     }
 
     @Test
-    @Tag("full")
     void daemonDefragmentsOnScheduleUnlessPaused() throws Exception {
         fragment();
         Databases.edit(
@@ -237,7 +232,6 @@ class ManagedMaintenanceIT {
     }
 
     @Test
-    @Tag("full")
     void daemonReportsDivergedLeaderUntilItIsReplaced() throws Exception {
         var leader = member("leader");
         var name = leader.path("name").asString();

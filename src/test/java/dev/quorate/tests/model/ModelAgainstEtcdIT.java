@@ -26,19 +26,19 @@ class ModelAgainstEtcdIT {
     @Test
     void modelMatchesEtcdOnSampledSequences() throws Exception {
         var recorded = new ArrayList<Recording>();
-        for (var version : EtcdTestBinaries.VERSIONS) {
-            recorded.addAll(Recording.load(version).subList(0, Recording.DEFAULT_TIER_COUNT));
+        for (var version : EtcdTestBinaries.SUPPORTED) {
+            recorded.addAll(Recording.load(version).subList(0, Recording.SAMPLE_COUNT));
         }
         agrees(recorded);
     }
 
     @Test
-    @Tag("full")
+    @Tag("explore")
     void modelMatchesEtcdOnRemainingSequences() throws Exception {
         var recorded = new ArrayList<Recording>();
-        for (var version : EtcdTestBinaries.VERSIONS) {
+        for (var version : EtcdTestBinaries.SUPPORTED) {
             var all = Recording.load(version);
-            recorded.addAll(all.subList(Recording.DEFAULT_TIER_COUNT, all.size()));
+            recorded.addAll(all.subList(Recording.SAMPLE_COUNT, all.size()));
         }
         agrees(recorded);
     }

@@ -11,7 +11,6 @@ import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.servers.Fleet;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -19,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 
 /// Tests in-place restore, its undo and quorum recovery on servers.
-@Tag("full")
 class ServerRecoveryIT {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 

@@ -11,7 +11,6 @@ import dev.quorate.tests.servers.Fleet;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -29,7 +28,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Tests what the daemon repairs on servers, and that it changes nothing while in doubt.
-@Tag("full")
 class ServerRepairIT {
     private static final Duration GRACE = Duration.ofSeconds(3);
     private static final String NO_BACKUPS =
@@ -276,7 +274,6 @@ class ServerRepairIT {
     }
 
     @Test
-    @Tag("full")
     void readsItsOptionsFromTheFileAndEndsItsSshProcessesWhenStopped() throws Exception {
         fleet.create(quorate, "prod", 1, 1, NO_BACKUPS);
         Files.writeString(

@@ -14,7 +14,6 @@ import dev.quorate.tests.hosts.TestHosts;
 import dev.quorate.tests.hosts.Workstation;
 import dev.quorate.tests.installation.Guide;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +25,6 @@ import java.util.List;
 
 /// Runs the commands of the README and the getting-started guides as they are printed. `PackageIT`
 /// runs those of the installation guide, and `HelmInstallIT` those for Helm.
-@Tag("full")
 class GettingStartedIT {
     private static final String ETCD = "export QUORATE_ETCD_BIN=/opt/etcd\n";
 

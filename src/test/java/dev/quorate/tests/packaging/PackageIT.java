@@ -14,7 +14,6 @@ import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
 import dev.quorate.tests.installation.Guide;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +24,6 @@ import java.util.List;
 
 /// Tests the packages and `daemon install` on a host without Java. The smoke suite covers the
 /// ordinary path in `KubeadmIT`.
-@Tag("full")
 class PackageIT {
     private static final String VERSION = "3.6.16";
     private static final String ETCD = "QUORATE_ETCD_BIN=/opt/etcd ";

@@ -13,7 +13,6 @@ import dev.quorate.tests.hosts.DebianPackage;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.servers.Fleet;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,7 +23,6 @@ import java.util.stream.Stream;
 
 /// Installs a newer package on the manager while a command has stopped members. The installation
 /// replaces the command's jar and Java runtime, and restarts the daemon.
-@Tag("full")
 class PackageUpgradeIT {
     private static final String ETCD = "export QUORATE_ETCD_BIN=/opt/3.6.16:/opt/3.7.3; ";
 

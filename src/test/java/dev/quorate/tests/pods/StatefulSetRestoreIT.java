@@ -18,7 +18,6 @@ import dev.quorate.tests.hosts.Workstation;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +30,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Restores a StatefulSet in place, from the chart's pod and from this machine.
-@Tag("full")
 class StatefulSetRestoreIT {
     private static final String NAMED =
             "{cluster: {spec: {external: {statefulSet: {name: etcd}}}}}";

@@ -14,7 +14,6 @@ import dev.quorate.tests.restores.DataTargetContract;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
@@ -23,7 +22,6 @@ import java.time.InstantSource;
 import java.util.Map;
 
 /// Runs the contract on a StatefulSet with the layout of etcd's own example, from this machine.
-@Tag("full")
 class StatefulSetTargetIT extends DataTargetContract {
     @TempDir Path files;
 

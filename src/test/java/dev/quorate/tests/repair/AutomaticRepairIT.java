@@ -34,6 +34,7 @@ class AutomaticRepairIT {
     }
 
     @Test
+    @Tag("journey")
     void replacesWipedLeader() throws Exception {
         replacesWiped("leader");
     }
@@ -113,7 +114,6 @@ class AutomaticRepairIT {
     }
 
     @Test
-    @Tag("full")
     void doesNotRepairMemberUntilMaintenanceEnds() throws Exception {
         fixture.awaitHealthy();
         var victim =
@@ -137,7 +137,6 @@ class AutomaticRepairIT {
     }
 
     @Test
-    @Tag("full")
     void respectsPauseAndStoppedMember() throws Exception {
         fixture.awaitHealthy();
         QUORATE.succeed("cluster", "pause", "heal", "--reason", "inspection", "--yes");

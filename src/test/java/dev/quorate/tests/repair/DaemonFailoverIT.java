@@ -6,7 +6,6 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -22,7 +21,6 @@ class DaemonFailoverIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    @Tag("full")
     void nextDaemonFinishesReplacementOfKilledDaemon() throws Exception {
         var fixture = DaemonTestCluster.create(quorate, "killed");
         var first = fixture.startDaemon();
@@ -45,7 +43,6 @@ class DaemonFailoverIT {
     }
 
     @Test
-    @Tag("full")
     void standbyTakesOverFromHungDaemon() throws Exception {
         var fixture = DaemonTestCluster.create(quorate, "follows");
         var first = fixture.startDaemon();

@@ -12,7 +12,6 @@ import dev.quorate.tests.fixture.RecordingWriter;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -104,7 +103,6 @@ class DataLossDetectionIT {
     }
 
     @Test
-    @Tag("full")
     void waitsWhenDataAndIdentityRecordAreBothMissing() throws Exception {
         var ids = ManagedCluster.each(fixture.status(), "id");
         var disk = new Disk(fixture.cluster(), "local-3");
@@ -121,7 +119,6 @@ class DataLossDetectionIT {
     }
 
     @Test
-    @Tag("full")
     void reportsFlagDriftWithoutRestartingMember() throws Exception {
         var command = commandLine(fixture.cluster().process("local-2").pid());
         fixture.cli().succeed("member", "stop", "local-2", "-c", "noloss", "--yes");
@@ -148,7 +145,6 @@ class DataLossDetectionIT {
     }
 
     @Test
-    @Tag("full")
     void takesNoActionWhileMajorityIsFrozen() throws Exception {
         var ids = ManagedCluster.each(fixture.status(), "id");
         var steps = fixture.stepCount("");
@@ -178,7 +174,6 @@ class DataLossDetectionIT {
     }
 
     @Test
-    @Tag("full")
     void reportsMajorityThatStaysFrozen() throws Exception {
         var ids = ManagedCluster.each(fixture.status(), "id");
         var steps = fixture.stepCount("");

@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.Volume;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +34,6 @@ import java.util.regex.Pattern;
 
 /// Tests the daemon's response to port conflicts, corrupt or full disks, and manual membership
 /// changes.
-@Tag("full")
 class MemberFaultsIT {
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 

@@ -7,7 +7,6 @@ import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +32,6 @@ class MetricsIT {
     private final int port = TestPorts.free();
 
     @Test
-    @Tag("full")
     void metricsTrackKilledAndRestartedMember() throws Exception {
         var watched = DaemonTestCluster.create(quorate, "counted");
         var here = new InProcessCli(quorate.stateRoot());

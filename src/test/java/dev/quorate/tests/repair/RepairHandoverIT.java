@@ -2,6 +2,7 @@ package dev.quorate.tests.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
@@ -19,7 +20,7 @@ import java.util.Random;
 /// Tests that a daemon or command that takes over during a replacement finishes it and does not
 /// start another.
 class RepairHandoverIT {
-    private static final long SEED = 20_261_124;
+    private static final long SEED = TestTier.seed(20_261_124);
 
     /// Slightly fewer than the journal lines of a replacement.
     private static final int LINES = 12;
@@ -54,7 +55,6 @@ class RepairHandoverIT {
     }
 
     @Test
-    @Tag("full")
     void commandTakesOverFromDaemonAfterCurrentStep() throws Exception {
         var daemon = startDaemon();
         var removals = fixture.stepCount("remove ");
@@ -73,8 +73,8 @@ class RepairHandoverIT {
         daemon.kill();
     }
 
-    @Tag("full")
     @Test
+    @Tag("explore")
     void memberIsReplacedOnceWhereverDaemonIsKilled() throws Exception {
         var random = new Random(SEED);
         for (var lines = 1; lines <= LINES; lines++) {

@@ -49,6 +49,7 @@ class RescueCommandIT {
     }
 
     @Test
+    @Tag("journey")
     void printsCommandsThatInstallTheFileForPlainEtcd() throws Exception {
         var directory = young(Damage.DB_RESET);
 
@@ -65,7 +66,6 @@ class RescueCommandIT {
     }
 
     @Test
-    @Tag("full")
     void printsCommandsThatReplaceASeparateLog() throws Exception {
         var programs = EtcdTestBinaries.of(VERSION);
         var log = scratch.resolve("log");
@@ -102,7 +102,6 @@ class RescueCommandIT {
     }
 
     @Test
-    @Tag("full")
     void deletesTheCopiesOfAKilledRun() throws Exception {
         var copies = Files.createDirectory(scratch.resolve(".rescued.db.rescuing"));
         Files.writeString(copies.resolve("rescued.db"), "secrets");

@@ -151,7 +151,6 @@ class RescueDamageIT {
         }
     }
 
-    @Tag("full")
     @Test
     void recoversMoreFromThreeMembersThanFromEachAlone() throws Exception {
         var cluster = KilledCluster.of(Workload.AGED, "3.6.16", 3);

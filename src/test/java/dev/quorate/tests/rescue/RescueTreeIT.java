@@ -11,7 +11,6 @@ import io.etcd.jetcd.api.LeaseGrantRequest;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 
 /// Tests that `dr rescue` does not build on a tree that is well-formed but false. The log is
 /// complete, so the result must be exact unless etcd has written to that tree.
-@Tag("full")
 class RescueTreeIT {
     private static final String VERSION = "3.6.16";
 

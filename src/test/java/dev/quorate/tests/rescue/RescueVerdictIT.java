@@ -26,7 +26,6 @@ import java.util.stream.Stream;
 
 /// Tests that the verdict of `dr rescue` is never better than the truth, and that its diagnosis
 /// quotes the error that etcd prints.
-@Tag("full")
 class RescueVerdictIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path scratch;

@@ -6,18 +6,18 @@ import static org.awaitility.Awaitility.await;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.FieldSource;
 
 import java.nio.file.Path;
 
 /// Tests archiving with authentication enabled, where watches, HashKV and listing leases require a
 /// role.
-@Tag("full")
+@Tag("sampled")
 class AuthenticatedIT {
     @TempDir private Path root;
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.3"})
+    @FieldSource("dev.quorate.tests.adoption.PasswordAndTlsIT#VERSIONS")
     void archivesVerifiesAndRestoresChangesAndLeases(String version) throws Exception {
         try (var bench = RestoreFixture.start(root.resolve("home"), version)) {
             bench.stopArchiver();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.inspection.EncryptionFixture;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests recovery in place when the backups are encrypted or unavailable.
-@Tag("full")
 class EncryptedInPlaceIT {
     @RegisterExtension final Quorate quorate = Quorate.forEachTest();
 

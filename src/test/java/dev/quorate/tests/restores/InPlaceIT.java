@@ -50,7 +50,7 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
+    @Tag("journey")
     void restoresAndUndoesThreeMembersWhileClientsStayConnected() throws Exception {
         restoreAndUndo(3);
     }
@@ -166,7 +166,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void datesStoredFileBetweenOldAndNewMembers() throws Exception {
         var cluster = quorate.create("dev", 1, VERSION);
         quorate.succeed(words(restoreOfSnapshotFile(cluster)));
@@ -186,7 +185,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void savesStateUnlessIntactBackupsHaveAllOfIt() throws Exception {
         var cluster = quorate.create("dev", 1, VERSION);
         var first = cluster.endpoints().getFirst();
@@ -257,7 +255,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void resumesKilledRestoreAndUndoWithoutInterferenceFromDaemon() throws Exception {
         var cluster = quorate.create("dev", 3, VERSION);
         var first = cluster.endpoints().getFirst();
@@ -298,7 +295,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void undoesUnfinishedRestoreOfSnapshotFile() throws Exception {
         var cluster = quorate.create("dev", 1, VERSION);
         var first = cluster.endpoints().getFirst();
@@ -316,7 +312,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void losesNoWritesWhenKilledDuringClosingBackup() throws Exception {
         var cluster = quorate.create("dev", 1, VERSION);
         var first = cluster.endpoints().getFirst();
@@ -338,7 +333,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void undoThatStartsOverKeepsItsSourceAndTheVersionThatMembersRan() throws Exception {
         var cluster = quorate.create("dev", 1, VERSION);
         var first = cluster.endpoints().getFirst();
@@ -360,7 +354,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void restoresPointFromBeforeDowngradeWithItsOwnVersion() throws Exception {
         var cluster = quorate.create("dev", 3, "3.7.3");
         var first = cluster.endpoints().getFirst();
@@ -386,7 +379,7 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
+    @Tag("journey")
     void recoversQuorumFromSurvivorThatIsAheadOfBackups() throws Exception {
         var cluster = quorate.create("dev", 3, VERSION);
         var survivor = cluster.endpoints().getLast();
@@ -437,7 +430,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void recoversQuorumFromArchiveThatIsAheadOfSurvivor() throws Exception {
         var cluster = quorate.create("dev", 3, VERSION);
         var first = cluster.endpoints().getFirst();
@@ -469,7 +461,6 @@ class InPlaceIT {
     }
 
     @Test
-    @Tag("full")
     void recoversQuorumWithAuthenticationAndWithoutAnyBackupOnOldestEtcd() throws Exception {
         var cluster = quorate.create("dev", 3, "3.4.23");
         var survivor = cluster.endpoints().getLast();

@@ -2,6 +2,7 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -21,8 +22,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Kills `restore run` with SIGKILL at each journal line in turn. Rerunning the command must
-/// produce one cluster with all writes that were acknowledged before the backup, and leave no stray
+/// Kills `restore run` with SIGKILL at several journal lines. Rerunning the command must produce
+/// one cluster with all writes that were acknowledged before the backup, and leave no stray
 /// processes.
 class KilledRestoreIT {
     private static final String VERSION = "3.6.16";
@@ -83,10 +84,10 @@ class KilledRestoreIT {
     }
 
     /// Line 0 covers the download, which happens before the journal exists.
-    @Tag("full")
     @Test
+    @Tag("sampled")
     void rerunAfterKillCreatesExactlyOneCluster() throws Exception {
-        for (var lines = 0; lines < LINES; lines++) {
+        for (int lines : TestTier.killPoints(0, LINES)) {
             killRestore(lines);
         }
     }

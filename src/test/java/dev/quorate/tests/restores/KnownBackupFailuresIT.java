@@ -9,7 +9,6 @@ import dev.quorate.tests.fixture.MemberProcess;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -130,7 +129,6 @@ class KnownBackupFailuresIT {
 
     /// Watches do not report user changes, so the archiver polls for them.
     @Test
-    @Tag("full")
     void addingUserTriggersNewSnapshot() throws Exception {
         bench.manager.succeed("backup", "now", "-c", "dev");
         var before = backups();
@@ -166,7 +164,6 @@ class KnownBackupFailuresIT {
 
     /// Raises etcd's request limit, so that a watch response exceeds gRPC's default limit of 4 MiB.
     @Test
-    @Tag("full")
     void restoresFiveMegabyteValue() throws Exception {
         var stateRoot = Files.createDirectory(root.resolve("large"));
         var file =

@@ -8,7 +8,6 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,7 +20,6 @@ import java.util.Map;
 
 /// Tests an etcdutl process that outlives a killed restore. With a large database, it can run for
 /// minutes.
-@Tag("full")
 class OrphanedEtcdutlIT {
     private static final String VERSION = "3.6.16";
     private static final Path PROGRAMS = programs();

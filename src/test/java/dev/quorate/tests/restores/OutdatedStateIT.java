@@ -11,7 +11,6 @@ import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests a manager whose state is older than the cluster, and clusters that move to other hosts.
-@Tag("full")
 class OutdatedStateIT {
     private static final String VERSION = "3.6.16";
 

@@ -146,6 +146,7 @@ class PointInTimeIT {
     }
 
     @Test
+    @Tag("journey")
     void restoredClusterStartsAboveHighestSourceRevision() throws Exception {
         expectClusterAtRevision(bench, expected(7));
     }
@@ -184,7 +185,6 @@ class PointInTimeIT {
         on.manager.succeed("cluster", "destroy", "served", "--confirm", "served");
     }
 
-    @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
     void restoresEveryRecordedRevisionOnOtherVersions(String version, @TempDir Path directory)
@@ -196,6 +196,7 @@ class PointInTimeIT {
     }
 
     @Test
+    @Tag("journey")
     void resolvesTimeToLastRevisionReceivedByThen(@TempDir Path files) throws Exception {
         var file = files.resolve("time.db");
 

@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.Volume;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -23,7 +22,6 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /// Tests when quorum recovery must not choose between a survivor and an older backup by revision.
-@Tag("full")
 class SurvivorChoiceIT {
     private static final String PLAN = "dr recover-quorum -c dev --dry-run -o json";
 

@@ -16,7 +16,6 @@ import dev.quorate.tests.fixture.PeerLinks;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -113,7 +112,6 @@ class SurvivorIT {
     }
 
     @Test
-    @Tag("full")
     void recoversFromSurvivorWithLargeValuesAReplacedPeerAndARestart() throws Exception {
         var cluster = quorate.create("dev", 3, VERSION);
         long last;
@@ -140,7 +138,6 @@ class SurvivorIT {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("full")
     void dropsUncommittedWritesOfAnIsolatedLeader(Evidence evidence) throws Exception {
         // Two survivors of three members would regain quorum.
         var twoSurvive = evidence == Evidence.LATER_TERM;
@@ -232,7 +229,6 @@ class SurvivorIT {
     }
 
     @Test
-    @Tag("full")
     void recoversFromCompleteLogWithoutDatabaseAndReportsUnreadableSource() throws Exception {
         var cluster = quorate.create("dev", 3, VERSION);
         run("backup now -c dev").expect(0);
@@ -261,7 +257,6 @@ class SurvivorIT {
     }
 
     @Test
-    @Tag("full")
     void usesPartialSurvivorOnlyOnRequestAndCombinesSeveral() throws Exception {
         var cluster = quorate.create("dev", 3, VERSION);
         try (var client = client(cluster, 0)) {
@@ -307,7 +302,6 @@ class SurvivorIT {
 
     /// The new log passes the index that the restored file has from the old one.
     @Test
-    @Tag("full")
     void continuesTheRestoredFileWithTheWholeNewLog() throws Exception {
         var cluster = quorate.create("dev", 1, VERSION);
         try (var client = client(cluster, 0)) {
@@ -331,7 +325,6 @@ class SurvivorIT {
     }
 
     @Test
-    @Tag("full")
     void readsADatabaseWhoseLogIsMissing() throws Exception {
         var cluster = quorate.create("dev", 1, VERSION);
         long last;

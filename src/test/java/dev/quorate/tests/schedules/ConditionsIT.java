@@ -12,7 +12,6 @@ import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.fixture.S3Server;
 
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -23,7 +22,6 @@ import java.time.Instant;
 import java.util.Map;
 
 /// Tests that `cluster status` and the daemon report the conditions that really apply.
-@Tag("full")
 class ConditionsIT {
     private static final String NEVER = "0 0 1 1 *";
     private static final Duration DEADLINE = Duration.ofMinutes(2);

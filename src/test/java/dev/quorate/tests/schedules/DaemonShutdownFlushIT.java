@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -16,7 +15,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 
 /// Tests a daemon that receives SIGTERM while received changes are waiting to be uploaded.
-@Tag("full")
 class DaemonShutdownFlushIT {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 

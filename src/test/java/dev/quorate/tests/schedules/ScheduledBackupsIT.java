@@ -6,7 +6,6 @@ import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -126,7 +125,6 @@ class ScheduledBackupsIT {
     }
 
     @Test
-    @Tag("full")
     void drillsEncryptedBackupsOnlyWithIdentity(@TempDir Path keys) throws Exception {
         var scheduled = ScheduledCluster.create(quorate, "encrypted", "0 * * * *");
         var identity = scheduled.encrypt(keys);
@@ -148,7 +146,6 @@ class ScheduledBackupsIT {
     }
 
     @Test
-    @Tag("full")
     void frozenDaemonRepeatsNoRunAfterFailover() throws Exception {
         var scheduled = ScheduledCluster.create(quorate, "stopped", "*/3 * * * * ?");
         var first = scheduled.startDaemon();

@@ -12,7 +12,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -110,7 +109,6 @@ class SecondaryStoreIT {
     }
 
     @Test
-    @Tag("full")
     void hangingSecondaryDelaysNothingAndCatchesUpWithItsOwnCredentials() throws Exception {
         var server = S3Server.shared();
         server.createBucket("secondary");
@@ -161,7 +159,6 @@ class SecondaryStoreIT {
     }
 
     @Test
-    @Tag("full")
     void drillsAlternateAndSuccessOnPrimaryDoesNotHideDamagedSecondary() throws Exception {
         var cluster = create();
         var id = backUp(cluster);
@@ -201,7 +198,6 @@ class SecondaryStoreIT {
     }
 
     @Test
-    @Tag("full")
     void daemonPrunesSecondaryExceptForHeldBackups() throws Exception {
         var cluster = create();
         var file = root.resolve("snapshot.db");
@@ -240,7 +236,6 @@ class SecondaryStoreIT {
     }
 
     @Test
-    @Tag("full")
     void pruningSecondaryDoesNotExcuseLossInPrimary() throws Exception {
         var cluster = create();
         var oldest = backUp(cluster).split("-", -1)[0];
@@ -263,7 +258,6 @@ class SecondaryStoreIT {
     }
 
     @Test
-    @Tag("full")
     void changeOfStoreNamesOldStoreUntilPrintedCopyHasRun() throws Exception {
         var cluster = new SecondaryCluster(ScheduledCluster.create(quorate, "prod", "0 0 29 2 *"));
         var id = backUp(cluster);
@@ -293,7 +287,6 @@ class SecondaryStoreIT {
     }
 
     @Test
-    @Tag("full")
     void copyOnNewMachineNeedsTrustedKeyButNoIdentity() throws Exception {
         var cluster = create();
         var _ = cluster.scheduled().encrypt(root);
@@ -323,7 +316,6 @@ class SecondaryStoreIT {
     }
 
     @Test
-    @Tag("full")
     void doesNotCopyToTheMountPointOfAnUnmountedSecondary() throws Exception {
         var cluster = create();
         cluster.scheduled().startDaemon(TestPorts.free());

@@ -12,7 +12,6 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -24,7 +23,6 @@ import java.time.Instant;
 import java.util.List;
 
 /// Tests load balancers and certificate renewal with a cluster on servers.
-@Tag("full")
 class ClientsIT {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final String BALANCER = "127.0.0.77";

@@ -18,7 +18,6 @@ import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -31,7 +30,6 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /// Runs clusters on servers with IPv6 addresses, DNS names and another architecture.
-@Tag("full")
 class HostVarietyIT {
     private static final Path FILES =
             Path.of("target", "host-variety-" + ProcessHandle.current().pid()).toAbsolutePath();

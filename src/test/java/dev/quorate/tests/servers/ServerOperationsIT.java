@@ -16,7 +16,6 @@ import dev.quorate.tests.hosts.TestHost;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -27,7 +26,6 @@ import java.time.InstantSource;
 import java.util.Collections;
 
 /// Commands on a cluster of servers, with no daemon.
-@Tag("full")
 class ServerOperationsIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

@@ -18,7 +18,6 @@ import dev.quorate.tests.fixture.S3Server;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -146,7 +145,6 @@ class BackupIT {
     }
 
     @Test
-    @Tag("full")
     void warnsWhenServerIgnoresConditionalWrites() throws Exception {
         var directory = Files.createDirectory(root.resolve("unconditional"));
         try (var unconditional = S3Server.startWithoutSignatures(directory);

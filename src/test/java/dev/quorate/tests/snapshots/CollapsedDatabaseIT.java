@@ -35,11 +35,8 @@ class CollapsedDatabaseIT {
 
     @TempDir private Path directory;
 
-    /// etcd 3.4.23 is always included, because its compaction removes the last tombstone.
     static List<String> versions() {
-        return Boolean.getBoolean("tests.full")
-                ? EtcdTestBinaries.SUPPORTED
-                : List.of("3.4.23", "3.6.16");
+        return EtcdTestBinaries.SUPPORTED;
     }
 
     @ParameterizedTest

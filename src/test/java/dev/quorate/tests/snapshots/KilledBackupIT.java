@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -31,10 +32,10 @@ import java.util.stream.StreamSupport;
 
 /// Kills `backup now` with SIGKILL at random points in each stage. Checks that no partial backup is
 /// listed, the next backup is complete, and leftover files are reported and removed.
-@Tag("full")
+@Tag("sampled")
 class KilledBackupIT {
-    private static final long SEED = 20_261_103;
-    private static final int ROUNDS = 6;
+    private static final long SEED = TestTier.seed(20_261_103);
+    private static final int ROUNDS = TestTier.sampleOr(1, 6);
     private static final int VALUES = 32;
     private static final int VALUE_BYTES = 1 << 20;
     private static final Duration DEADLINE = Duration.ofSeconds(30);

@@ -6,6 +6,7 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
@@ -28,10 +29,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 
-/// Backs up and restores a database that is eight times the size of the heap.
-@Tag("full")
+/// Backs up and restores a database that is larger than the heap: four times as a regression test,
+/// and 2 GiB in the tier `explore`.
+@Tag("sampled")
 class LargeDatabaseIT {
-    private static final int VALUES = 2_048;
+    private static final int VALUES = TestTier.sampleOr(384, 2_048);
+    private static final String HEAP = TestTier.sampleOr("96M", "256M");
     private static final int VALUE_BYTES = 1 << 20;
     private static final long DATABASE_BYTES = (long) VALUES * VALUE_BYTES;
     private static final int WRITERS = 4;
@@ -43,7 +46,7 @@ class LargeDatabaseIT {
     private static final Quorate QUORATE =
             Quorate.forTheClass(
                     Map.of(
-                            "QUORATE_JAVA_OPTS", "-Xmx256m -Xlog:gc+init:stderr",
+                            "QUORATE_JAVA_OPTS", "-Xlog:gc+init:stderr -Xmx" + HEAP,
                             "AWS_ACCESS_KEY_ID", S3Server.ACCESS_KEY_ID,
                             "AWS_SECRET_ACCESS_KEY", S3Server.SECRET_ACCESS_KEY));
 
@@ -115,7 +118,7 @@ class LargeDatabaseIT {
         }
     }
 
-    /// The restore rebuilds the file, whose offsets do not fit in a 32-bit integer.
+    /// The restore rebuilds the file. At 2 GiB, its offsets do not fit in a 32-bit integer.
     @Test
     void restoresToFileThatEtcdutlAccepts() throws Exception {
         var stateRoot = QUORATE.stateRoot();
@@ -140,7 +143,7 @@ class LargeDatabaseIT {
                                 "-o",
                                 "json"));
 
-        assertThat(restored.err()).contains("Heap Max Capacity: 256M");
+        assertThat(restored.err()).contains("Heap Max Capacity: " + HEAP);
         assertThat(Files.size(file)).isGreaterThan(DATABASE_BYTES);
         assertThat(restored.json().path("verification").path("keys").asLong()).isEqualTo(VALUES);
         var data = stateRoot.resolve("returned");
@@ -171,8 +174,8 @@ class LargeDatabaseIT {
         var verified =
                 timed(where, with(store, "backup", "verify", "--all", "-c", "large", "-o", "json"));
 
-        assertThat(taken.err()).contains("Heap Max Capacity: 256M");
-        assertThat(verified.err()).contains("Heap Max Capacity: 256M");
+        assertThat(taken.err()).contains("Heap Max Capacity: " + HEAP);
+        assertThat(verified.err()).contains("Heap Max Capacity: " + HEAP);
         var backup = taken.json();
         assertThat(backup.path("keys").asLong()).isEqualTo(VALUES);
         assertThat(backup.path("rawBytes").asLong()).isGreaterThan(DATABASE_BYTES);

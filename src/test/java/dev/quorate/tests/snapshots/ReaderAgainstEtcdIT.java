@@ -12,6 +12,7 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
@@ -33,18 +34,18 @@ import java.util.Random;
 /// snapshot.
 class ReaderAgainstEtcdIT {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    private static final long SEED = 20_261_124;
+    private static final long SEED = TestTier.seed(20_261_124);
     private static final int CHANGES = 240;
-    private static final int CHANGES_FULL = 6_000;
+    private static final int CHANGES_LONG = 6_000;
     private static final int SNAPSHOTS = 6;
-    private static final int SNAPSHOTS_FULL = 60;
+    private static final int SNAPSHOTS_LONG = 60;
     private static final int CHANGES_BETWEEN_SAMPLES = 4;
     private static final int FLIPS = 100;
 
     @TempDir private Path directory;
 
     static List<String> versions() {
-        return EtcdTestBinaries.VERSIONS;
+        return EtcdTestBinaries.SUPPORTED;
     }
 
     @ParameterizedTest
@@ -53,11 +54,11 @@ class ReaderAgainstEtcdIT {
         compare(version, CHANGES, SNAPSHOTS);
     }
 
-    @Tag("full")
+    @Tag("explore")
     @ParameterizedTest
     @MethodSource("versions")
     void matchesMemberAfterLongHistory(String version) throws Exception {
-        compare(version, CHANGES_FULL, SNAPSHOTS_FULL);
+        compare(version, CHANGES_LONG, SNAPSHOTS_LONG);
     }
 
     /// A snapshot and the member's state immediately after it was taken.

@@ -11,6 +11,7 @@ import dev.quorate.backup.snapshot.mvcc.TombstoneRule;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.manager.etcd.proto.KeyValue;
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.PlainMember;
 import dev.quorate.tests.snapshots.LiveHistory.Keyspace;
@@ -20,7 +21,6 @@ import io.etcd.jetcd.api.LeaseTimeToLiveRequest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
 
 import java.io.IOException;
@@ -37,7 +37,7 @@ import java.util.Random;
 /// Rebuilds a member's database at random revisions, restores it with that version's etcd tool,
 /// starts it, and compares it with the original member at the same revision.
 class RebuildIT {
-    static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
+    static final List<String> VERSIONS = EtcdTestBinaries.SUPPORTED;
 
     static final List<String> VERSIONS_THAT_BUMP =
             VERSIONS.stream().filter(version -> !version.startsWith("3.4.")).toList();
@@ -49,21 +49,10 @@ class RebuildIT {
 
     @ParameterizedTest
     @FieldSource("VERSIONS")
+    @Tag("sampled")
     void restoredMemberMatchesOriginal(String version, @TempDir Path root) throws Exception {
-        restoreAndCompare(version, 1 + EtcdTestBinaries.SUPPORTED.indexOf(version), root);
-    }
-
-    @Tag("full")
-    @ParameterizedTest
-    @CsvSource({
-        "3.4.23, 11", "3.4.23, 12", "3.4.23, 13", "3.4.23, 14", "3.4.23, 15",
-        "3.5.35, 11", "3.5.35, 12", "3.5.35, 13", "3.5.35, 14", "3.5.35, 15",
-        "3.6.16, 11", "3.6.16, 12", "3.6.16, 13", "3.6.16, 14", "3.6.16, 15",
-        "3.7.3, 11", "3.7.3, 12", "3.7.3, 13", "3.7.3, 14", "3.7.3, 15",
-    })
-    void restoredMemberMatchesOriginalForMoreSeeds(String version, long seed, @TempDir Path root)
-            throws Exception {
-        restoreAndCompare(version, seed, root);
+        restoreAndCompare(
+                version, TestTier.seed(1) + EtcdTestBinaries.SUPPORTED.indexOf(version), root);
     }
 
     /// etcdutl leaves the compaction to the member's first start. Quorate compacts during the

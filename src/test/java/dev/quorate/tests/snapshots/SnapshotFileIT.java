@@ -15,7 +15,6 @@ import dev.quorate.tests.fixture.PlainMember;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -179,7 +178,6 @@ class SnapshotFileIT {
         quorate.succeed("backup", "verify", "--all", "-c", "copy");
     }
 
-    @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {OLD, NEW})
     void restoresAFileWithAuthenticationEnabled(String version) throws Exception {
@@ -283,7 +281,6 @@ class SnapshotFileIT {
         assertThat(cluster().path("protection").hasNonNull("lastSnapshotId")).isFalse();
     }
 
-    @Tag("full")
     @Test
     void importIsEncryptedLikeTheClustersOwnBackups() throws Exception {
         var identity = directory.resolve("identity");

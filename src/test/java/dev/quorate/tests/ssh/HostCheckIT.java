@@ -9,7 +9,6 @@ import dev.quorate.tests.servers.Fleet;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -18,7 +17,6 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// Breaks servers in each way that `host check` detects.
-@Tag("full")
 class HostCheckIT {
     private static final String NO_CHANGE = "Nothing was changed.";
 

@@ -8,7 +8,6 @@ import dev.quorate.tests.servers.Fleet;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -18,7 +17,6 @@ import java.time.Duration;
 import java.util.Map;
 
 /// Records and replaces host keys.
-@Tag("full")
 class HostTrustIT {
     private static final Path BIN =
             Path.of("target", "ssh-wrapper-" + ProcessHandle.current().pid()).toAbsolutePath();

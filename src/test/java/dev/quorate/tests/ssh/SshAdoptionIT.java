@@ -7,14 +7,12 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.nio.file.Files;
 
 /// Tests `cluster adopt --ssh` from a machine that is not a node.
-@Tag("full")
 class SshAdoptionIT {
     @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
 

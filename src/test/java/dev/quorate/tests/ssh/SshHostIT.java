@@ -30,7 +30,6 @@ import dev.quorate.tests.servers.Fleet;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,7 +50,6 @@ import java.util.function.Predicate;
 
 /// The host contract over SSH, and the behavior that only servers have. The member is a real etcd
 /// without peers.
-@Tag("full")
 class SshHostIT extends HostContract {
     private static final String MEMBER = "prod-h1";
     private static final String DATA = "/var/lib/etcd/prod";

@@ -12,7 +12,6 @@ import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.StateStore.Durability;
 import dev.quorate.tests.fixture.ExternalEtcd;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -64,7 +63,6 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
     }
 
     @Test
-    @Tag("full")
     void keepsLockAndCacheWhileOneMemberHangs() throws Exception {
         try (var three =
                 ExternalEtcd.start(
@@ -113,7 +111,6 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
     }
 
     @Test
-    @Tag("full")
     void reportsFullDatabase() throws Exception {
         try (var small =
                 ExternalEtcd.start(

@@ -10,7 +10,6 @@ import dev.quorate.manager.state.StateStore.Durability;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.InProcessCli;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayOutputStream;
@@ -60,7 +59,6 @@ class EtcdStateStoreIT extends EtcdStateContract {
     }
 
     @Test
-    @Tag("full")
     void refusesAForgedLockOrEpochAndAValueOfAnotherState() throws Exception {
         var store = open("a");
         write(store, RECORD, "value");

@@ -121,7 +121,6 @@ class SharedDaemonsIT {
     /// Each member fails once, so the leader and the member that each daemon uses are among them.
     @ParameterizedTest(name = "frozen: {0}")
     @ValueSource(booleans = {false, true})
-    @Tag("full")
     @Tag(THREE_MEMBERS)
     void worksAndTakesOverWhileTheStateClusterLacksAMember(boolean frozen) throws Exception {
         var etcd = etcd("prod", Transport.MUTUAL_TLS);
@@ -158,7 +157,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void pausedDaemonLeavesTheClusterAndItsAlertsToItsSuccessor() throws Exception {
         var etcd = ExternalEtcd.start(Fleet.VERSION, directory.resolve("prod"), 3, Transport.PLAIN);
         clusters.add(etcd);
@@ -189,7 +187,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void keepsArchivingAndRaisesAConditionWhileTheStateIsUnavailable() throws Exception {
         var etcd = etcd("prod", Transport.MUTUAL_TLS);
         var prod = new AdoptedCluster(first, etcd, directory);
@@ -220,7 +217,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void dividesClustersAndLeavesThoseWithUnreadableCredentials() throws Exception {
         var secured = etcd("a", Transport.MUTUAL_TLS);
         var etcds = Map.of("a", secured, "b", etcd("b", Transport.PLAIN));
@@ -267,7 +263,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void takesOverManyClustersWithoutSnapshotsWhileTheFirstOneHangs() throws Exception {
         var hanging = etcd("hanging", Transport.PLAIN);
         var healthy = etcd("healthy", Transport.PLAIN);
@@ -310,7 +305,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void takesOverFromADaemonThatIsCutOffFromTheState() throws Exception {
         var etcd = etcd("prod", Transport.PLAIN);
         var prod = new AdoptedCluster(first, etcd, directory);
@@ -345,7 +339,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void takesAClusterFromADaemonThatCannotArchiveIt() throws Exception {
         var etcd = etcd("prod", Transport.PLAIN);
         var broken = start(second);
@@ -363,7 +356,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void daemonThatLacksTheBackupStoreGetsNoShare() throws Exception {
         assumeTrue(
                 new ProcessBuilder("unshare", "-m", "true").start().waitFor() == 0,
@@ -404,7 +396,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void finishesTheReplacementOfAKilledDaemon() throws Exception {
         var cluster = createOnServers();
         var active = start(first);
@@ -422,7 +413,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void daemonThatWakesInTheMiddleOfAReplacementChangesNothing() throws Exception {
         var cluster = createOnServers();
         var active = start(first);
@@ -464,7 +454,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void defersRepairAndPruningUntilTheStateReturns() throws Exception {
         var cluster = createOnServers();
         var past = InstantSource.offset(InstantSource.system(), Duration.ofDays(-3));
@@ -519,7 +508,6 @@ class SharedDaemonsIT {
     }
 
     @Test
-    @Tag("full")
     void managesAClusterThatChangedAfterTheBackupOfTheState() throws Exception {
         var cluster = createOnServers();
         var backup = directory.resolve("state.db");

@@ -21,7 +21,6 @@ import dev.quorate.tests.fixture.StateEtcd;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -196,7 +195,6 @@ class SharedStateCommandsIT {
     }
 
     @Test
-    @Tag("full")
     void takesNoBackupWithAReplayedSpec() throws Exception {
         var a = machine("a", state.variables("replay"));
         a.succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
@@ -372,7 +370,6 @@ class SharedStateCommandsIT {
     }
 
     @Test
-    @Tag("full")
     void tellsOtherMachinesThatARestoreAwaitsVerification() throws Exception {
         var a = context("a", "unverified");
         var b = context("b", "unverified");
@@ -541,7 +538,6 @@ class SharedStateCommandsIT {
     }
 
     @Test
-    @Tag("full")
     void killedMigrationLeavesNoDecryptedKeys() throws Exception {
         machine("a", state.variables("killed"))
                 .succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");

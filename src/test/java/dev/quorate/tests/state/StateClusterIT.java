@@ -7,7 +7,6 @@ import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Quorate;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 
 /// Follows the high availability guide after an attack on a state cluster that Quorate manages.
-@Tag("full")
 class StateClusterIT {
     private static final String IDENTITY =
             "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX";

@@ -17,7 +17,6 @@ import dev.quorate.tests.fixture.RunningCommand;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -268,7 +267,6 @@ class RansomwareIT {
     }
 
     @Test
-    @Tag("full")
     void runningDaemonReportsForeignDeletionsButNotPruning() throws Exception {
         startDaemon();
         awaitFirstBackup();
@@ -307,7 +305,6 @@ class RansomwareIT {
     }
 
     @Test
-    @Tag("full")
     void readingThePastChangesNeitherTheStoreNorTheState() throws Exception {
         var daemon = startDaemon();
         awaitFirstBackup();
@@ -347,7 +344,6 @@ class RansomwareIT {
     }
 
     @Test
-    @Tag("full")
     void recoversManagerWithItsHookWhichOnlyTheEscrowHas() throws Exception {
         run("backup now -c prod").expect(0);
         assertThat(

@@ -10,7 +10,6 @@ import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 
 /// Counts the S3 requests of commands on a repository of one day and of two weeks.
-@Tag("full")
 @Timeout(600)
 class RequestCountIT {
     private static final Map<String, String> CREDENTIALS =

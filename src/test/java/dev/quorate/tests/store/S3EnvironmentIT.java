@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
@@ -13,7 +12,6 @@ import dev.quorate.tests.fixture.ServerCertificate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -171,7 +169,6 @@ class S3EnvironmentIT {
     }
 
     @Test
-    @Tag("full")
     void assumesRoleWithWebIdentity() throws Exception {
         var token = Files.writeString(directory.resolve("token"), "the-jwt");
 
@@ -196,7 +193,6 @@ class S3EnvironmentIT {
     }
 
     @Test
-    @Tag("full")
     void acceptsProfileThatIsItsOwnSource() throws Exception {
         profiles(
                 "[default]\nrole_arn = %s\nsource_profile = default\naws_access_key_id = AKIAOWN\naws_secret_access_key = own-secret\n"
@@ -209,7 +205,6 @@ class S3EnvironmentIT {
     }
 
     @Test
-    @Tag("full")
     void namesCredentialSourceThatFailed() throws Exception {
         roleProfile("arn:aws:iam::123456789012:role/other");
         var source = "cannot get credentials from the AWS profile \"backup\": ";
@@ -230,7 +225,6 @@ class S3EnvironmentIT {
     }
 
     @Test
-    @Tag("full")
     void namesProxyThatFailed() throws Exception {
         var proxyAt = KEYS + trust + "HTTPS_PROXY=http://ops:hunter@";
 
@@ -247,7 +241,6 @@ class S3EnvironmentIT {
     }
 
     @Test
-    @Tag("full")
     void usesHttpProxyForHttpStore() throws Exception {
         var port = server.endpoint().getPort();
 
@@ -262,7 +255,6 @@ class S3EnvironmentIT {
     }
 
     @Test
-    @Tag("full")
     void namesVariableThatHoldsTheSetting() throws Exception {
         var command = "backup list --store s3://backups/empty --s3-path-style";
 
@@ -276,7 +268,6 @@ class S3EnvironmentIT {
     }
 
     @Test
-    @Tag("full")
     void connectsToEtcdWithoutProxy() throws Exception {
         var port = dead.substring(dead.indexOf(':') + 1);
         var properties =
@@ -286,11 +277,7 @@ class S3EnvironmentIT {
                 "HTTPS_PROXY=%1$s http_proxy=%1$s GRPC_PROXY_EXP=%1$s QUORATE_JAVA_OPTS=%2$s"
                         .formatted(dead, properties);
 
-        run(
-                        proxies,
-                        "cluster create dev --local 1 --etcd-version "
-                                + EtcdTestBinaries.VERSIONS.getLast())
-                .expect(0);
+        run(proxies, "cluster create dev --local 1 --etcd-version " + "3.6.16").expect(0);
         run(proxies, "etcdctl -c dev -- put key value").expect(0);
         run(proxies, "backup now -c dev").expect(0);
         run(proxies, "certs status -c dev").expect(0);
@@ -298,11 +285,10 @@ class S3EnvironmentIT {
     }
 
     @Test
-    @Tag("full")
     void listsClustersOfStoreInEmptyStateDirectory() throws Exception {
         var store =
                 " --store s3://backups/listed --s3-path-style --s3-endpoint " + server.endpoint();
-        quorate.create("dev", 1, EtcdTestBinaries.VERSIONS.getLast());
+        quorate.create("dev", 1, "3.6.16");
         run(KEYS, "backup now -c dev" + store).expect(0);
         Files.writeString(
                 Files.createDirectories(directory.resolve("data/backups/listed/other"))

@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.manager.spec.local.TestPorts;
-import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,7 +18,6 @@ import java.time.Duration;
 import java.util.Map;
 
 /// Checks that an error about a store names the origin of the setting, and a command that works.
-@Tag("full")
 @Timeout(180)
 class StoreErrorIT {
     @RegisterExtension
@@ -35,10 +32,7 @@ class StoreErrorIT {
     @Test
     void blamesSpecOrFlagForUnreachableStore() throws Exception {
         var dead = "http://127.0.0.1:" + TestPorts.free();
-        var spec =
-                QUORATE.create("dev", 1, EtcdTestBinaries.VERSIONS.getLast())
-                        .directory()
-                        .resolve("cluster.yaml");
+        var spec = QUORATE.create("dev", 1, "3.6.16").directory().resolve("cluster.yaml");
         Files.writeString(
                 spec,
                 Files.readString(spec).replaceFirst("(?ms)^  backup:.*", "")

@@ -18,7 +18,6 @@ import dev.quorate.tests.fixture.MinioServer;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,7 +86,6 @@ class VersionedBucketIT {
     }
 
     @Test
-    @Tag("full")
     void readsThePastBeyondOneThousandVersions() throws Exception {
         server.createLockedBucket("bucket");
         var many = IntStream.range(0, 1100).mapToObj("a%04d"::formatted).toList();
@@ -125,7 +123,6 @@ class VersionedBucketIT {
     }
 
     @Test
-    @Tag("full")
     void reportsEachDegreeOfProtection() throws Exception {
         server.admin().createBucket(request -> request.bucket("bucket"));
         try (var store = open(options(), Optional.empty());
@@ -147,7 +144,6 @@ class VersionedBucketIT {
 
     /// Shows a limit that the guide describes: `--store-time` relies on the server's times.
     @Test
-    @Tag("full")
     void backdatedVersionHidesButDoesNotDestroyTheOriginal() throws Exception {
         server.createLockedBucket("bucket");
         put("object", "authentic");

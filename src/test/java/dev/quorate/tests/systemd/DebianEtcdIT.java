@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.hosts.DebianPackage;
 import dev.quorate.tests.hosts.TestHosts;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,7 +15,6 @@ import java.nio.file.Path;
 
 /// Protects the etcd of Debian's `etcd-server` package, which is configured only through its
 /// environment.
-@Tag("full")
 class DebianEtcdIT {
     @TempDir private Path directory;
 

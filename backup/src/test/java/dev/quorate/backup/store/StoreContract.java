@@ -305,7 +305,7 @@ public interface StoreContract {
         }
     }
 
-    @Tag("full")
+    @Tag("explore")
     @Timeout(900)
     @Test
     default void streamsTwoGibibytesWithDefaultHeap() throws Exception {

@@ -271,7 +271,7 @@ class WebServerTest {
 
     /// A restore plan can take this long. The timeouts cannot be shortened for a test.
     @Test
-    @Tag("full")
+    @Tag("slow")
     @Timeout(120)
     void deliversAResponseThatTakesOverAMinuteThroughTls() throws IOException {
         var pair = serveTls();

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 /// @param slots the number of member slots
 public record Recording(
         String version, long seed, int initialMembers, int slots, List<Step> steps) {
-    /// The number of sequences per version that the default tier runs against real etcd.
-    public static final int DEFAULT_TIER_COUNT = 11;
+    /// The number of sequences per version that the full tier runs against real etcd.
+    public static final int SAMPLE_COUNT = 11;
 
     public Recording {
         steps = List.copyOf(steps);

@@ -10,6 +10,7 @@ import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
 import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,8 +25,8 @@ import java.util.SplittableRandom;
 /// faults. The operator repeats the command until it has reached a result.
 class RolloutSimulationTest {
     private static final Duration AT = Duration.ofMinutes(1);
-    private static final boolean FULL = Boolean.getBoolean("tests.full");
-    private static final int SEEDS = Integer.getInteger("rollout.seeds", FULL ? 500 : 15);
+    private static final boolean FULL = TestTier.current().isThorough();
+    private static final int SEEDS = Integer.getInteger("rollout.seeds", FULL ? 200 : 15);
     private static final String FLAG = "--snapshot-count=5000";
 
     enum Change {
@@ -76,6 +77,7 @@ class RolloutSimulationTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("sampled")
     void finishesOrRollsBackDespiteFaults(Change change) {
         var kinds =
                 List.of(
@@ -91,7 +93,8 @@ class RolloutSimulationTest {
                         Kind.MANAGER_KILLED_BEFORE_EFFECT,
                         Kind.RESPONSE_LOST,
                         Kind.REQUEST_LOST);
-        for (var seed = 1; seed <= SEEDS; seed++) {
+        var first = TestTier.seed(1);
+        for (var seed = first; seed < first + SEEDS; seed++) {
             var random = new SplittableRandom(seed).split();
             var members = random.nextInt(3) == 0 ? 5 : 3;
             var broken = random.nextInt(3) == 0 ? random.nextInt(members) : -1;

@@ -53,16 +53,16 @@ record SeedRunner(LongFunction<Scenario> scenarios, BugHooks hooks) {
         }
     }
 
-    /// Runs the seeds from 1 to `count`.
-    Report execute(int count) {
-        var next = new AtomicLong(1);
+    /// Runs `count` consecutive seeds.
+    Report execute(long first, int count) {
+        var next = new AtomicLong(first);
         var failed = new ConcurrentSkipListMap<Long, Violation>();
         var outcomes = new ConcurrentSkipListMap<Long, Outcome>();
         var faults = new EnumMap<Kind, Integer>(Kind.class);
         Runnable work =
                 () -> {
                     for (var seed = next.getAndIncrement();
-                            seed <= count;
+                            seed < first + count;
                             seed = next.getAndIncrement()) {
                         var scenario = scenarios.apply(seed);
                         synchronized (faults) {

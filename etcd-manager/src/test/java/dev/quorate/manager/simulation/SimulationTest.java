@@ -15,17 +15,19 @@ import java.util.function.LongFunction;
 /// Runs the manager through many random fault schedules and checks every invariant.
 @Tag("alone")
 class SimulationTest {
+    private static final long FIRST_SEED = TestTier.seed(1);
     private static final int SEEDS =
-            Integer.getInteger(
-                    "simulation.seeds", Boolean.getBoolean("tests.full") ? 10_000 : 1_000);
+            Integer.getInteger("simulation.seeds", TestTier.current().isThorough() ? 2_000 : 200);
     private static final int BENIGN_RUNS = 220;
 
     /// The minimum frequency of each fault kind, so that all kinds are covered.
     private static final int EACH_KIND_PER_HUNDRED = 3;
 
     @Test
+    @Tag("sampled")
     void preservesInvariantsAndRepairsRecoverableClusters() {
-        var report = new SeedRunner(ScenarioGenerator::storm, BugHooks.NONE).execute(SEEDS);
+        var report =
+                new SeedRunner(ScenarioGenerator::storm, BugHooks.NONE).execute(FIRST_SEED, SEEDS);
 
         System.out.println(report.describe());
         failOnViolation(report, ScenarioGenerator::storm);
@@ -58,8 +60,11 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("sampled")
     void keepsMembershipDuringTransientFaults() {
-        var report = new SeedRunner(ScenarioGenerator::benign, BugHooks.NONE).execute(BENIGN_RUNS);
+        var report =
+                new SeedRunner(ScenarioGenerator::benign, BugHooks.NONE)
+                        .execute(FIRST_SEED, BENIGN_RUNS);
 
         System.out.println("benign: " + report.describe());
         failOnViolation(report, ScenarioGenerator::benign);
@@ -70,7 +75,8 @@ class SimulationTest {
     /// The result must not depend on other seeds running in parallel.
     @Test
     void replaysSeedsDeterministically() {
-        var beside = new SeedRunner(ScenarioGenerator::storm, BugHooks.NONE).execute(60).outcomes();
+        var beside =
+                new SeedRunner(ScenarioGenerator::storm, BugHooks.NONE).execute(1, 60).outcomes();
 
         beside.forEach((seed, outcome) -> {
             assertThat(trace(seed).getLast()).isEqualTo(outcome.toString());

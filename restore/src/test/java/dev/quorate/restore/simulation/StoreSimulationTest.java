@@ -3,6 +3,7 @@ package dev.quorate.restore.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.retention.RetentionPolicy;
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.restore.simulation.Step.Action;
 import dev.quorate.restore.simulation.Step.Fault;
@@ -26,7 +27,7 @@ class StoreSimulationTest {
     /// The seeds of the default tier. They must detect every planted bug.
     private static final int SEEDS = 50;
 
-    private static final int SEEDS_FULL = 1_000;
+    private static final int SEEDS_THOROUGH = 300;
 
     private static SeedRunner seeds;
 
@@ -41,14 +42,11 @@ class StoreSimulationTest {
     }
 
     @Test
+    @Tag("sampled")
     void preservesInvariants() throws Exception {
-        assertNoViolations(1, Integer.getInteger("simulation.stores.seeds", SEEDS));
-    }
-
-    @Tag("full")
-    @Test
-    void preservesInvariantsOnManySeeds() throws Exception {
-        assertNoViolations(SEEDS + 1, SEEDS_FULL);
+        var count = TestTier.current().isThorough() ? SEEDS_THOROUGH : SEEDS;
+        var first = TestTier.seed(1);
+        assertNoViolations(first, first + Integer.getInteger("simulation.stores.seeds", count) - 1);
     }
 
     private static void assertNoViolations(long first, long last) throws Exception {

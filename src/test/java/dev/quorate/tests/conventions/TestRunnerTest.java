@@ -1,0 +1,215 @@
+package dev.quorate.tests.conventions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.tests.fixture.CommandRun;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Tests `src/test/run` in a miniature checkout. A script takes the place of Maven, so that tests
+/// can fail, crash and be skipped on request.
+class TestRunnerTest {
+    /// Writes the output and the reports of Surefire 3.5. The file named after a class has its
+    /// outcome.
+    private static final String MAVEN =
+            """
+            for option; do
+                case $option in
+                    -Dtests.reports=*) reports=${option#*=} ;;
+                    -Dtest=dev* | -Dit.test=dev*) classes+=,${option#*=} ;;
+                    -Dtests.seed=*) seed=" ${option#*=}" ;;
+                esac
+            done
+            for class in ${classes//,/ }; do
+                [[ $class != *'#missing' ]] || continue
+                class=${class%#*} failures=0 skipped=0 detail=
+                echo "${class##*.}$seed" >>ran
+                echo "[INFO] Running $class"
+                case $(cat "${class##*.}" 2>/dev/null) in
+                    crashes) continue ;;
+                    fails) failures=1 detail='<failure message="&#10;expected &quot;a&quot;"/>' ;;
+                    skips) skipped=1 detail='<skipped message="no browser"/>' ;;
+                    leaks) setsid sleep 600 >/dev/null 2>&1 & echo $! >leaked ;;
+                esac
+                echo "[INFO] Tests run: 1, Failures: $failures, Errors: 0, Skipped: $skipped, Time elapsed: 7.2 s -- in $class"
+                mkdir -p "$reports"
+                cat >"$reports/TEST-$class.xml" <<XML
+            <testsuite name="$class" time="7.2" tests="1" errors="0" skipped="$skipped" failures="$failures">
+              <testcase name="works(Path)[1]" classname="$class">
+                $detail
+              </testcase>
+            </testsuite>
+            XML
+            done
+            """;
+
+    @TempDir private Path checkout;
+
+    @BeforeEach
+    void createCheckout() throws Exception {
+        shell(
+                        "cd '%s' && cp -r --parents cli/bin/*.sh src/test/{run,runner,suites,unexpected-skips} '%s'"
+                                .formatted(Repository.current().root(), checkout))
+                .expect(0);
+        writeScript("bin/mvn", MAVEN);
+        // An ordinary user installs no packages.
+        writeScript("bin/id", "echo 1000");
+        writeScript("cli/bin/quorate", "");
+        write("src/test/etcd-versions", "");
+        write("src/test/failed-seeds", "");
+        write("docs/reports/full.md", "");
+        write("certs/src/test/java/dev/quorate/certs/KeyTest.java", "");
+        write("cli/app/src/test/java/dev/quorate/app/SweepTest.java", "@Tag(\"sampled\")");
+        write(
+                "src/test/java/dev/quorate/tests/repair/JourneyIT.java",
+                "@Tag(\"journey\")\n@Tag(\"smoke\")");
+        write("src/test/java/dev/quorate/tests/repair/FaultIT.java", "");
+    }
+
+    @Test
+    void defaultTierRunsUnitTestsAndJourneysAndKeepsMavensOutputInALog() throws Exception {
+        var output = run("").expect(0).out();
+
+        assertThat(takeClassesThatRan()).containsExactly("SweepTest", "KeyTest", "JourneyIT");
+        assertThat(output)
+                .contains("[3/3] JourneyIT passed in 7s", "Tests run: 3, Failures: 0", "PASSED")
+                .doesNotContain("[INFO]");
+        assertThat(checkout.resolve("target/tests/default/maven.log")).content().contains("[INFO]");
+    }
+
+    @Test
+    void runsNamedSuitesAndClassesAndShowsHowToRepeatAFailure() throws Exception {
+        write("FaultIT", "fails");
+
+        var output = run("repair KeyTest").expect(1).out();
+
+        assertThat(takeClassesThatRan()).containsExactly("KeyTest", "FaultIT", "JourneyIT");
+        assertThat(output).contains("expected \"a\"", "src/test/run FaultIT#works\n", "FAILED");
+    }
+
+    @Test
+    void failsIfAClassEndsWithoutAResult() throws Exception {
+        write("KeyTest", "crashes");
+
+        assertThat(run("").expect(1).out()).contains("Maven did not run all tests");
+    }
+
+    @Test
+    void failsIfANamedMethodDoesNotExist() throws Exception {
+        assertThat(run("KeyTest FaultIT#missing").expect(1).out())
+                .contains("matches FaultIT#missing");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"default, 0", "smoke, 1", "full, 1"})
+    void onlyTheDefaultTierAcceptsAnyReasonForASkip(String tier, int exitCode) throws Exception {
+        write("JourneyIT", "skips");
+
+        assertThat(run(tier).expect(exitCode).out()).contains("Skipped in JourneyIT: no browser");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "repair nothing, no suite or test class \"nothing\"",
+        "explore, needs a time limit",
+        "explore 5 FaultIT, has the tag explore",
+        "full repair, cannot be combined",
+        "again, no full run"
+    })
+    void refusesBadInput(String arguments, String problem) throws Exception {
+        assertThat(run(arguments).expect(2).out()).contains(problem);
+        assertThat(checkout.resolve("target")).doesNotExist();
+    }
+
+    @Test
+    void againRunsOnlyFailedAndUnfinishedClasses() throws Exception {
+        write("FaultIT", "fails");
+        write("KeyTest", "crashes");
+        run("full").expect(1);
+        assertThat(takeClassesThatRan()).hasSize(4);
+        write("FaultIT", "passes");
+        write("KeyTest", "passes");
+
+        run("again").expect(0);
+
+        assertThat(takeClassesThatRan()).containsExactly("KeyTest", "FaultIT");
+        assertThat(checkout.resolve("docs/reports/full.md"))
+                .content()
+                .contains("again with", "passed. Tests run: 4", "| FaultIT | repair | 7 | 1 |");
+    }
+
+    @Test
+    void exploreUsesNewSeedsAndAFailedSeedJoinsTheFullTier() throws Exception {
+        write("SweepTest", "fails");
+
+        var output = run("explore 5").expect(1).out();
+        var first = takeClassesThatRan().getFirst();
+        run("explore 5").expect(1);
+        var second = takeClassesThatRan().getFirst();
+
+        assertThat(second).matches("SweepTest \\d+").isNotEqualTo(first);
+        shell(output.replaceFirst("(?s).*Repeat: ([^\n]*).*", "$1")).expect(1);
+        assertThat(takeClassesThatRan()).containsExactly(first);
+        run("full").expect(1);
+        assertThat(takeClassesThatRan()).contains(first, second);
+    }
+
+    @Test
+    void endsLeftoverProcessesAndDeletesTemporaryFiles() throws Exception {
+        write("JourneyIT", "leaks");
+
+        run("").expect(0);
+
+        var pid = Long.parseLong(Files.readString(checkout.resolve("leaked")).strip());
+        await().until(() ->
+                ProcessHandle.of(pid).flatMap(process -> process.info().command()).isEmpty());
+        assertThat(checkout.resolve("tmp")).isEmptyDirectory();
+    }
+
+    private List<String> takeClassesThatRan() throws IOException {
+        var file = checkout.resolve("ran");
+        var classes = Files.readAllLines(file);
+        Files.delete(file);
+        return classes;
+    }
+
+    private CommandRun run(String arguments) throws Exception {
+        return shell("src/test/run " + arguments);
+    }
+
+    private CommandRun shell(String script) throws Exception {
+        var builder =
+                new ProcessBuilder("bash", "-c", script)
+                        .directory(checkout.toFile())
+                        .redirectErrorStream(true);
+        var environment = builder.environment();
+        environment.put("PATH", checkout.resolve("bin") + ":" + System.getenv("PATH"));
+        environment.put("TMPDIR", Files.createDirectories(checkout.resolve("tmp")).toString());
+        environment.put("QUORATE_CACHE", checkout.resolve("cache").toString());
+        environment.put("QUORATE_JDK", System.getProperty("java.home"));
+        var process = builder.start();
+        var output = process.inputReader().readAllAsString();
+        return new CommandRun(script, process.waitFor(), output, "");
+    }
+
+    private void writeScript(String name, String body) throws IOException {
+        write(name, "#!/usr/bin/env bash\n" + body);
+        assertThat(checkout.resolve(name).toFile().setExecutable(true)).isTrue();
+    }
+
+    private void write(String name, String content) throws IOException {
+        var file = checkout.resolve(name);
+        Files.createDirectories(file.resolveSibling(""));
+        Files.writeString(file, content);
+    }
+}

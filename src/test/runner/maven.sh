@@ -1,0 +1,149 @@
+# shellcheck shell=bash disable=SC2154 # This file shares its variables with src/test/run.
+# Builds Quorate and runs test classes with Maven, and turns Maven's output into progress.
+
+# The class files of this script's builds are older than this file.
+BUILT=target/tests/built
+# This file exists if Error Prone has not checked all class files.
+UNCHECKED=target/tests/unchecked
+# The exit code of timeout(1).
+TIME_IS_UP=124
+
+# The value of SECONDS at which Maven is stopped, if there is a time limit.
+deadline=
+
+# Prints a line for each module that is compiled or tested, for each integration test class, and for each failed
+# class. After a silent minute, it prints what is running. Fails if a class has started and not finished.
+show_progress() {
+    local total=$1 finished=0 line module='' shown_at=$SECONDS message class seconds
+    local -A running=()
+    local result='Tests run: ([0-9]+), Failures: [0-9]+, Errors: [0-9]+, Skipped: ([0-9]+)'
+    # An exit code above 128 means that the read has timed out.
+    while IFS= read -r -t 10 line || [ $? -gt 128 ]; do
+        message=
+        if [[ $line =~ ---\ .*\ @\ quorate-([a-z-]+) ]]; then
+            module=${BASH_REMATCH[1]/#tests/src\/test}
+        elif [[ $line =~ Compiling\ .*\ to\ target/test-classes ]]; then
+            message="  Compiling $module"
+        elif [[ $line =~ \]\ Running\ (dev\.quorate[A-Za-z0-9.]+)$ ]]; then
+            class=${BASH_REMATCH[1]##*.}
+            running[$class]=1
+        elif [[ $line =~ $result,\ Time\ elapsed:\ ([0-9]+).*\ in\ (dev\.quorate[A-Za-z0-9.]+)$ ]]; then
+            seconds=${BASH_REMATCH[3]} class=${BASH_REMATCH[4]##*.}
+            unset "running[$class]"
+            finished=$((finished + 1))
+            if [[ $line = *'<<<'* ]]; then
+                message="  [$finished/$total] $class FAILED after ${seconds}s"
+            elif [[ $class = *IT && ${BASH_REMATCH[1]} = "${BASH_REMATCH[2]}" ]]; then
+                message="  [$finished/$total] $class was skipped"
+            elif [[ $class = *IT ]]; then
+                message="  [$finished/$total] $class passed in ${seconds}s"
+            fi
+        elif [[ $line =~ $result$ && ${BASH_REMATCH[1]} != 0 && ${class:-} = *Test ]]; then
+            message="  [$finished/$total] Unit tests in $module: ${BASH_REMATCH[1]} run"
+        fi
+        if [ -z "$message" ] && [ $((SECONDS - shown_at)) -ge 60 ]; then
+            message="  In progress: $module ${!running[*]}"
+        fi
+        if [ -n "$message" ]; then
+            say "$message"
+            shown_at=$SECONDS
+        fi
+    done
+    [ ${#running[@]} = 0 ]
+}
+
+# Runs Maven for $1 test classes.
+maven() {
+    local total=$1 limit=() statuses=(0 0 0)
+    shift
+    if [ "$checks" = quick ]; then
+        set -- -Dquick "$@"
+    fi
+    if [ -n "$deadline" ]; then
+        limit=(timeout --foreground "$((deadline > SECONDS ? deadline - SECONDS : 1))")
+    fi
+    # Tests must not inherit the checkout's lock, because a leftover process would then block "clean".
+    {
+        QUORATE_CACHE=$scratch/cache "${limit[@]}" mvn -B -Dstyle.color=never "$@" "${properties[@]}" </dev/null 2>&1 |
+            tee -a "$log" | show_progress "$total" || statuses=("${PIPESTATUS[@]}")
+    } 9<&-
+    if [ "$checks" = quick ] && has_new_classes; then
+        touch "$UNCHECKED"
+    fi
+    touch "$BUILT"
+    [ "${statuses[0]}" = 0 ] || return "${statuses[0]}"
+    return "${statuses[2]}"
+}
+
+# Prints the first errors of Maven's last run.
+maven_errors() {
+    awk '/Scanning for projects/ {errors = ""; count = 0}
+        /^\[ERROR\] .|^\[WARNING\] .*\.java:/ && count++ < 15 {errors = errors substr($0, 1, 300) "\n"}
+        END {printf "%s", errors}' "$log"
+}
+
+has_new_classes() {
+    [ ! -e "$BUILT" ] ||
+        [ -n "$(find {./*,cli/*,src/test}/target/{classes,test-classes} -name '*.class' -newer "$BUILT" -print -quit 2>/dev/null)" ]
+}
+
+discard_classes() {
+    rm -rf {./*,cli/*,src/test}/target/{classes,test-classes,maven-status} cli/target/lib/.stamp "$UNCHECKED"
+}
+
+jar_is_current() {
+    local stamp=cli/target/lib/.stamp
+    [ -e "$stamp" ] && [ -e cli/target/lib/quorate.jar ] &&
+        [ -z "$(find pom.xml {./*,cli/*}/{pom.xml,src/main} -newer "$stamp" -print -quit 2>/dev/null)" ]
+}
+
+# Builds the jar unless it is current. $1 is "checked", or "quick" to leave out Error Prone.
+build() {
+    checks=$1
+    # Maven would take the classes of another build, such as the launcher's, for checked and the tests for current.
+    if has_new_classes || [[ $checks = checked && -e $UNCHECKED ]]; then
+        discard_classes
+    fi
+    if jar_is_current; then
+        return
+    fi
+    say "Building Quorate and its tests"
+    # A running daemon may have the jar open, so the build must not overwrite it.
+    rm -f cli/target/lib/quorate.jar
+    # This build runs long enough to benefit from C2, which .mvn/jvm.config disables.
+    if ! MAVEN_OPTS="-XX:TieredStopAtLevel=4 -XX:+UseParallelGC -Xmx2g ${MAVEN_OPTS:-}" maven 0 package -DskipTests; then
+        printf '\n%s\n\nFAILED: the build has errors. See %s\n' "$(maven_errors)" "$log"
+        exit 1
+    fi
+}
+
+# Runs the tests of the tier $1 in the classes $2, with further options for Maven. The reports show failed tests.
+run_tests() {
+    local tier=$1 classes=$2 units integration tags status=0
+    shift 2
+    units=$(unit_tests "$classes")
+    integration=$(integration_tests "$classes")
+    local options=(
+        "-Dtests.tier=$tier" "-Dtests.reports=$root/$reports" "-Dtests.tmp=$scratch" -Dtests.forks=2
+        -Dmaven.main.skip -Dmaven.antrun.skip -Dmaven.test.failure.ignore
+        "-Dtest=${units:-None}" -Dsurefire.failIfNoSpecifiedTests=false
+        "-Dit.test=${integration:-None}" -Dfailsafe.failIfNoSpecifiedTests=false
+    )
+    case $tier in
+        default) tags= ;;
+        smoke) tags=smoke ;;
+        full) tags='!explore' ;;
+        explore) tags='explore|sampled' ;;
+    esac
+    if [ -n "$tags" ]; then
+        options+=("-Dtests.unit.tags=$tags" "-Dtests.integration.tags=$tags")
+    fi
+    # Failsafe would add the failures of an earlier run.
+    rm -f src/test/target/failsafe-reports/failsafe-summary.xml
+    maven "$(wc -w <<<"$classes")" verify "${options[@]}" "$@" || status=$?
+    if [ "$status" = "$TIME_IS_UP" ]; then
+        say "The time is up. The interrupted class has no result."
+    elif [ "$status" != 0 ]; then
+        problems+=("Maven did not run all tests:"$'\n'"$(maven_errors)")
+    fi
+}

@@ -1,0 +1,159 @@
+# shellcheck shell=bash disable=SC2154 # This file shares its variables with src/test/run.
+# Summarizes Surefire's XML reports below $reports.
+
+# Runs the awk program $1 on all reports. It can call attribute(NAME) for the current line.
+read_reports() {
+    [ -d "$reports" ] || return 0
+    find "$reports" -name 'TEST-*.xml' | sort | xargs -r -d '\n' awk '
+        function attribute(name) {
+            if (!match($0, " " name "=\"[^\"]*\"")) return ""
+            return substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4)
+        }
+        '"$1"
+}
+
+# Prints a line for each class: suite, class, seconds, tests, failed tests and skipped tests.
+class_results() {
+    read_reports '/^<testsuite / {
+        last = split(attribute("name"), part, ".")
+        suite = part[3]
+        if (suite == "tests") suite = part[4]
+        if (suite == "manager") suite = "etcd-manager"
+        if (suite == "web") suite = "daemon"
+        if (suite == "io" || last == 3) suite = "certs"
+        print suite, part[last], attribute("time"), attribute("tests"), attribute("failures") + attribute("errors"), attribute("skipped")
+    }'
+}
+
+# Prints a line for each test that has "failed" or was "skipped": the report, CLASS#METHOD and the message.
+tests_that() {
+    local element=skipped
+    [ "$1" = skipped ] || element='failure|error'
+    # shellcheck disable=SC2016 # This is an awk program.
+    read_reports '
+        /^  <testcase / {
+            test = attribute("classname") "#" attribute("name")
+            sub(/[([ ].*/, "", test); sub(/.*\./, "", test); sub(/#$/, "", test)
+        }
+        /^    <('"$element"')[ >\/]/ {
+            message = attribute("message")
+            if (message == "") { message = $0; sub(/.*CDATA\[/, "", message); sub(/\]\]>.*/, "", message) }
+            sub(/.*Assumption failed: /, "", message)
+            gsub(/(&#10;| )+/, " ", message); gsub(/&quot;/, "\"", message); gsub(/&apos;/, "\047", message)
+            gsub(/&lt;/, "<", message); gsub(/&gt;/, ">", message); gsub(/&amp;/, "\\&", message)
+            print FILENAME, test, substr(message, 1, 200)
+        }'
+}
+
+# Reads classes, and prints those without a report.
+without_results() {
+    local class
+    while read -r class; do
+        [ -e "$reports/TEST-$class.xml" ] || echo "$class"
+    done
+}
+
+# A report without its last line was cut off by a kill.
+forget_failed_results() {
+    local report class
+    {
+        tests_that failed | cut -d' ' -f1
+        grep -rL --include='TEST-*.xml' '</testsuite>' "$reports" || true
+    } | sort -u | while read -r report; do
+        rm "$report"
+    done
+    for class in $(src/test/unexpected-skips "$reports" | cut -d'#' -f1); do
+        find "$reports" -name "TEST-$class.xml" -delete
+    done
+}
+
+# A mistyped method, or a class of another tier, must not pass unnoticed beside other tests.
+require_results_for() {
+    local name class
+    for name; do
+        class=${name%#*}
+        if [ -z "$(class_results | awk -v name="${class##*.}" '($1 == name || $2 == name) && $4 > 0')" ]; then
+            problems+=("No test of the full tier matches $name. For tests with the tag explore: src/test/run explore 30 $class")
+        fi
+    done
+}
+
+totals() {
+    class_results | awk '{tests += $4; failed += $5; skipped += $6}
+        END {printf "Tests run: %d, Failures: %d, Skipped: %d\n", tests, failed, skipped}'
+}
+
+has_passed() {
+    [ ${#problems[@]} = 0 ] && [[ $(totals) = 'Tests run: '[1-9]*', Failures: 0,'* ]]
+}
+
+print_failures() {
+    local report test message
+    while read -r report test message; do
+        printf 'Failed: %s\n  %s\n' "$test" "$message"
+        report=${report/TEST-/}
+        echo "  Details: ${report%.xml}.txt"
+        if [[ $report =~ /seed-([0-9]+)/ ]]; then
+            echo "  Repeat:  src/test/run replay ${BASH_REMATCH[1]} $test"
+        else
+            echo "  Repeat:  src/test/run $test"
+        fi
+    done < <(tests_that failed | sort -u -k1,2 | head -n 20)
+}
+
+# Prints the summary, and fails unless the run has passed.
+summarize() {
+    local took="$((SECONDS / 60))m$((SECONDS % 60))s"
+    echo
+    tests_that skipped | sed -E 's/^[^ ]* ([^# ]*)[^ ]* +/Skipped in \1: /' | sort -u
+    print_failures
+    [ ${#problems[@]} = 0 ] || printf '%s\n' "${problems[@]}"
+    totals
+    if has_passed; then
+        echo "PASSED in $took"
+    else
+        echo "FAILED after $took. See $log"
+        return 1
+    fi
+}
+
+commit() {
+    git describe --always --exclude='*' --dirty=' with uncommitted changes' 2>/dev/null || echo unknown
+}
+
+full_report() {
+    local outcome=failed
+    if has_passed; then
+        outcome=passed
+    fi
+    sed -i "\$s/\$/ ($((SECONDS / 60)) minutes)/" "$output/sources"
+    cat <<TEXT
+# Full test run
+
+Written by \`src/test/run full\`. Each run replaces this page. Two classes run at a time.
+
+- When: $(date -u +%Y-%m-%dT%H:%M:%SZ)
+- Sources: $(paste -sd';' "$output/sources" | sed 's/;/; /g')
+- Machine: $(nproc) cores, $(awk '/^MemTotal/ {printf "%.0f", $2 / 1048576}' /proc/meminfo) GiB, $(uname -sr)
+- Java: $java_build
+- etcd: $(versions_of 'default|full' | paste -sd' ')
+- Outcome: $outcome. $(totals)
+
+## Suites
+
+| Suite | Seconds of all classes | Tests | Failed | Skipped |
+|---|---|---|---|---|
+$(suite_rows)
+
+## Slowest classes
+
+| Class | Suite | Seconds | Tests |
+|---|---|---|---|
+$(class_results | sort -k3,3gr | awk 'NR <= 25 {printf "| %s | %s | %.0f | %d |\n", $2, $1, $3, $4}')
+TEXT
+}
+
+suite_rows() {
+    class_results | awk '{seconds[$1] += $3; tests[$1] += $4; failed[$1] += $5; skipped[$1] += $6}
+        END {for (s in tests) printf "| %s | %.0f | %d | %d | %d |\n", s, seconds[s], tests[s], failed[s], skipped[s]}' | sort
+}
