@@ -223,12 +223,23 @@ class InPlaceIT {
         quorate.succeed(words("restore run -c dev --latest --to-file " + otherData));
         killAfter(cluster, restore, "StartMember", "dev-2");
         // The member already has its data, so only the comparison reads this file.
-        Files.move(otherData, state().snapshot(state().record().incarnation()), REPLACE_EXISTING);
+        var snapshot = state().snapshot(state().record().incarnation());
+        var matching = Files.readAllBytes(snapshot);
+        Files.move(otherData, snapshot, REPLACE_EXISTING);
 
         var failed = quorate.run(words(restore)).expect(Failure.MISMATCH.exitCode());
 
         assertThat(failed.err())
                 .contains("serve unverified data", "next:  quorate restore undo -c dev");
+        var status = quorate.run(words("cluster status dev"));
+        assertThat(status.out()).contains("serve unverified data");
+        assertThat(status.err())
+                .contains("Next: quorate restore undo -c dev")
+                .doesNotContain("resume");
+        // As after a compaction, a second comparison would find no difference.
+        Files.write(snapshot, matching);
+        assertThat(quorate.run(words(restore)).expect(Failure.MISMATCH.exitCode()).err())
+                .contains("serve unverified data");
         quorate.succeed(words("restore undo -c dev --confirm dev"));
         assertThat(get(cluster, first, "config")).isEqualTo("kept");
     }

@@ -28,6 +28,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.plan.model.RollbackDetector;
+import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
@@ -501,6 +502,13 @@ public record ClusterContext(
     /// Explains an in-place restore that has begun. Only another restore or a destroy can follow
     /// it.
     public static Decision.Refuse unfinishedRestore(ClusterRecord record) {
+        if (record.hasMismatch()) {
+            var mismatch = DataReplacement.mismatch(record);
+            return new Decision.Refuse(
+                    ErrorCode.UNFINISHED,
+                    "the members serve unverified data: " + mismatch.problem(),
+                    mismatch.remedy());
+        }
         var last = record.inPlace().orElseThrow();
         var undo = "restore undo -c " + record.name();
         var undoes =

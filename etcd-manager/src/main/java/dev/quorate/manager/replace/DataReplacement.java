@@ -14,6 +14,7 @@ import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -189,6 +190,9 @@ public record DataReplacement(
     /// @return the members that have the data. The others were lost after the start.
     public List<Placement> run(Consumer<Phase> applied) throws IOException, InterruptedException {
         var record = state.record();
+        if (record.hasMismatch()) {
+            throw mismatch(record);
+        }
         var request = record.restore();
         var unverified = state.hasSnapshot(request.incarnation());
         var report = target.report();
@@ -205,7 +209,7 @@ public record DataReplacement(
                 }
                 case START, PUBLISH -> target.apply(phase, intact, source, lock);
                 case VERIFY -> {
-                    source.verify();
+                    verify(record);
                     unverified = false;
                 }
                 case DONE -> {
@@ -222,6 +226,36 @@ public record DataReplacement(
                 "the restored members do not stay healthy",
                 "The restored data is installed.",
                 "quorate cluster status -c " + state.name());
+    }
+
+    /// Stores a mismatch, because it cannot always be observed again: after a compaction, the
+    /// members can only be compared with each other.
+    private void verify(ClusterRecord record) throws IOException, InterruptedException {
+        try {
+            source.verify();
+        } catch (OperatorException failed) {
+            if (failed.code() == ErrorCode.VERIFICATION_FAILED) {
+                lock.check();
+                state.write(record.withMismatch(failed.problem()));
+            }
+            throw failed;
+        }
+    }
+
+    /// Returns the error for a replacement that cannot be resumed, because its data is wrong.
+    public static OperatorException mismatch(ClusterRecord record) {
+        var last = record.inPlace().orElseThrow();
+        var remedy = new ArrayList<String>();
+        // Another undo would only resume a failed one.
+        if (!last.request().equals(Request.UNDO)) {
+            remedy.add("quorate restore undo -c %1$s  # returns to the state before the restore");
+        }
+        remedy.add("quorate backup window -c %1$s  # shows the other points that can be restored");
+        remedy.add(
+                "quorate restore run -c %1$s --to-revision REVISION --in-place  # restores one of"
+                        + " them");
+        return ErrorCode.VERIFICATION_FAILED.error(
+                last.mismatch().orElseThrow(), String.join("\n", remedy).formatted(record.name()));
     }
 
     /// Returns the error for a replacement in phase [Phase#LOST].

@@ -34,6 +34,8 @@ public record ClusterRecord(
     /// @param served the first revision of the restored cluster; 0 if it is unknown
     /// @param previous the state that an undo returns to
     /// @param source for an undo or a quorum recovery, the state that it restores
+    /// @param mismatch how the restored members differ from the snapshot, if the verification has
+    ///   found a difference
     public record InPlace(
             Instant at,
             Request request,
@@ -42,7 +44,43 @@ public record ClusterRecord(
             long revision,
             long served,
             Previous previous,
-            Optional<Previous> source) {}
+            Optional<Previous> source,
+            Optional<String> mismatch) {
+        /// Creates a replacement that has not been verified.
+        public InPlace(
+                Instant at,
+                Request request,
+                String command,
+                List<Placement> placements,
+                long revision,
+                long served,
+                Previous previous,
+                Optional<Previous> source) {
+            this(
+                    at,
+                    request,
+                    command,
+                    placements,
+                    revision,
+                    served,
+                    previous,
+                    source,
+                    Optional.empty());
+        }
+
+        private InPlace withMismatch(String difference) {
+            return new InPlace(
+                    at,
+                    request,
+                    command,
+                    placements,
+                    revision,
+                    served,
+                    previous,
+                    source,
+                    Optional.of(difference));
+        }
+    }
 
     /// What an operator asked for. An equal request resumes an unfinished replacement.
     ///
@@ -122,6 +160,15 @@ public record ClusterRecord(
                 from,
                 external,
                 Optional.of(restore));
+    }
+
+    /// Returns the record of an in-place restore whose verification has found a difference.
+    public ClusterRecord withMismatch(String difference) {
+        return restoring(incarnation, origin, inPlace.orElseThrow().withMismatch(difference));
+    }
+
+    public boolean hasMismatch() {
+        return state == State.RESTORING && inPlace.flatMap(InPlace::mismatch).isPresent();
     }
 
     /// Returns the incarnation and the members of the latest in-place restore.

@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
 
 import java.util.regex.Pattern;
@@ -26,31 +25,11 @@ final class InPlaceErrors {
     /// Explains a failure of the verification, which runs when the new members already serve.
     static OperatorException unverified(OperatorException failed, ClusterRecord record) {
         var warned = failed.withUnchanged(UNVERIFIED);
-        if (failed.code() == ErrorCode.VERIFICATION_FAILED) {
-            return warned.withRemedy(replaceWrongData(record));
-        }
-        if (failed.code() == ErrorCode.ETCD_TIMEOUT) {
-            return warned.withRemedy(resume(record));
+        if (record.hasMismatch() || failed.code() == ErrorCode.ETCD_TIMEOUT) {
+            return warned.withRemedy(nextSteps(record));
         }
         // The comparison needs a repair first, such as a role for Quorate's user.
-        return warned.withRemedy(failed.remedy() + "\n" + resume(record));
-    }
-
-    /// Does not offer to resume. That would keep the wrong data, and after a compaction it would
-    /// compare the members only with each other.
-    private static String replaceWrongData(ClusterRecord record) {
-        var otherPoint =
-                """
-                quorate backup window -c %1$s  # shows the other points that can be restored
-                quorate restore run -c %1$s --to-revision REVISION --in-place  # restores one of them\
-                """
-                        .formatted(record.name());
-        if (record.inPlace().orElseThrow().request().equals(Request.UNDO)) {
-            // Another undo would resume this one.
-            return otherPoint;
-        }
-        return "quorate restore undo -c %s  # returns to the state before the restore\n%s"
-                .formatted(record.name(), otherPoint);
+        return warned.withRemedy(failed.remedy() + "\n" + nextSteps(record));
     }
 
     /// Explains a failure of any other phase, and keeps the advice that shows its cause.
@@ -63,11 +42,11 @@ final class InPlaceErrors {
                         "The restore has not finished, so the cluster may be stopped, and no"
                                 + " backups are taken. The data from before it was not deleted.")
                 .withRemedy(
-                        Stream.concat(diagnosis, Stream.of(resume(record)))
+                        Stream.concat(diagnosis, Stream.of(nextSteps(record)))
                                 .collect(Collectors.joining("\n")));
     }
 
-    private static String resume(ClusterRecord record) {
+    private static String nextSteps(ClusterRecord record) {
         return ClusterContext.unfinishedRestore(record).remedy();
     }
 }

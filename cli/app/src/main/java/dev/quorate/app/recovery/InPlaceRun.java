@@ -75,7 +75,7 @@ record InPlaceRun(InPlaceCluster cluster) {
                 stopped = true;
                 return complete(replacement, source);
             } catch (OperatorException failed) {
-                if (source.verificationFailed()) {
+                if (source.verificationFailed() || failed.code() == ErrorCode.VERIFICATION_FAILED) {
                     throw InPlaceErrors.unverified(failed, handle.record());
                 }
                 if (stopped && failed.code() != ErrorCode.QUORUM_LOST) {

@@ -35,7 +35,7 @@ class InPlaceErrorsTest {
 
     @Test
     void warnsOfAMismatchAndOffersTheUndoFirst() {
-        var error = InPlaceErrors.unverified(mismatch(), restoring());
+        var error = InPlaceErrors.unverified(mismatch(), restoring().withMismatch("differs"));
 
         assertThat(error.problem()).isEqualTo(mismatch().problem());
         assertThat(error.unchanged()).contains("serve unverified data", "Do not let clients use");
@@ -47,7 +47,9 @@ class InPlaceErrorsTest {
     @Test
     void offersAnotherPointIfAnUndoDoesNotMatch() {
         var error =
-                InPlaceErrors.unverified(mismatch(), running(Request.UNDO, "restore undo -c prod"));
+                InPlaceErrors.unverified(
+                        mismatch(),
+                        running(Request.UNDO, "restore undo -c prod").withMismatch("differs"));
 
         assertThat(error.remedy()).contains("--to-revision").doesNotContain("restore undo");
     }
