@@ -50,7 +50,8 @@ public final class TlsListener implements AutoCloseable {
         try (var tls = (SSLSocket) factory.createSocket(connection, null, true)) {
             tls.setNeedClientAuth(true);
             tls.startHandshake();
-            tls.getInputStream().readAllBytes();
+            // Closing at the first byte of a request spares each probe its timeout.
+            var _ = tls.getInputStream().read();
         }
     }
 

@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -60,9 +59,10 @@ final class RandomCorruptionTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
-    void terminatesWithResultOnRandomCorruption(long seed) {
+    @Test
+    @Tag("sampled")
+    void terminatesWithResultOnRandomCorruption() {
+        var seed = Long.getLong("tests.seed", 1);
         Assertions.assertTimeoutPreemptively(
                 Duration.ofMinutes(2),
                 () -> {

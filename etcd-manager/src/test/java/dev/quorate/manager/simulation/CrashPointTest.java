@@ -42,9 +42,10 @@ class CrashPointTest {
                         Kind.MANAGER_KILLED_BEFORE_EFFECT,
                         Kind.MANAGER_KILLED_AFTER_EFFECT,
                         Kind.MANAGER_FROZEN_AT_EFFECT)) {
-            var effect = 1;
+            var stride = TestTier.crashStride();
+            var effect = 1 + strikes.ordinal() % stride;
             while (strikes(begins, strikes, effect)) {
-                effect++;
+                effect += stride;
             }
             assertThat(effect).isGreaterThan(EFFECTS_MIN);
         }

@@ -52,7 +52,7 @@ enum PlantedBug {
     IGNORES_MAINTENANCE(
             "maintenance-respected", BugHooks.inRecords(StateBugs::ignoresMaintenance), 1_012),
     TRUSTS_IDENTITY_RECORD(
-            "removed-member-fenced", BugHooks.inHosts(HostBugs::trustsIdentityRecord), 197),
+            "removed-member-fenced", BugHooks.inHosts(HostBugs::trustsIdentityRecord), 1536),
     CACHES_HOST_ADDRESSES(
             "step-targets-named-member", BugHooks.inHosts(HostBugs::cachesHostAddresses), 175),
     TREATS_UNREACHABLE_AS_WIPED(

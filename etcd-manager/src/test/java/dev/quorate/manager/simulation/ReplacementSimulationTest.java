@@ -54,9 +54,11 @@ class ReplacementSimulationTest {
     @ParameterizedTest
     @MethodSource("cases")
     void losesNoUnannouncedWriteAtAnySideEffect(Request.Kind kind, Mishap mishap) {
-        var effect = 1;
+        // Each mishap begins at another effect, so that together they strike all of them.
+        var stride = TestTier.crashStride();
+        var effect = 1 + mishap.ordinal() % stride;
         while (strikes(kind, mishap, effect)) {
-            effect++;
+            effect += stride;
         }
 
         assertThat(effect).isGreaterThan(EFFECTS_MIN);

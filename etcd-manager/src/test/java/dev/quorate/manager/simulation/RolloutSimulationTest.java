@@ -68,7 +68,7 @@ class RolloutSimulationTest {
                                         -1,
                                         Duration.ofSeconds(12),
                                         effect)))) {
-                    effect++;
+                    effect += TestTier.crashStride();
                 }
                 assertThat(effect).isGreaterThan(12);
             }

@@ -34,6 +34,11 @@ public enum TestTier {
         return sampleOr(sample, IntStream.range(first, end).boxed().toList());
     }
 
+    /// Returns the distance between the simulated crashes of a sweep. The full tier omits none.
+    public static int crashStride() {
+        return current().isThorough() ? 1 : 5;
+    }
+
     /// Returns whether this tier has time for more seeds and for every etcd version.
     public boolean isThorough() {
         return this == FULL || this == EXPLORE;

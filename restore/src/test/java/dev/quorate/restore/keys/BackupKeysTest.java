@@ -39,6 +39,7 @@ class BackupKeysTest {
             assertThat(list(keys))
                     .hasSizeGreaterThan(1)
                     .usingRecursiveComparison()
+                    .withEqualsForType(Arrays::equals, byte[].class)
                     .isEqualTo(list(new BackupKeys(keyspace, scope)));
         }
     }

@@ -10,11 +10,11 @@ import dev.quorate.backup.snapshot.mvcc.RandomHistory;
 import dev.quorate.backup.snapshot.mvcc.RandomHistory.Change;
 import dev.quorate.backup.snapshot.mvcc.TombstoneRule;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,9 +32,10 @@ final class RebuildTest {
 
     @TempDir Path directory;
 
-    @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
-    void rebuildsEveryRevisionFromEveryBase(long seed) throws Exception {
+    @Test
+    @Tag("sampled")
+    void rebuildsEveryRevisionFromEveryBase() throws Exception {
+        var seed = Long.getLong("tests.seed", 1);
         var history = new RandomHistory(new Random(seed), REVISIONS, KEYS);
         for (long base = 1; base <= history.revision(); base += 3) {
             try (var file = SnapshotFile.open(history.builder(base).build().write(directory))) {

@@ -2,6 +2,7 @@ package dev.quorate.manager.spec.cron;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -83,6 +84,7 @@ class CronScheduleTest {
     }
 
     @Test
+    @Tag("slow")
     void everyMinuteScheduleMatchesEachMinuteOfAYear() {
         var schedule = schedule("* * * * *", "Europe/Berlin");
         var at = Instant.parse("2026-01-01T00:00:00Z");
