@@ -8,7 +8,7 @@ If the member's data is lost or corrupt, and the other members have quorum, repl
 ```sh
 @if(owner.installation() == KUBEADM)
 mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/manifests/kube-apiserver.yaml /etc/kubernetes/
-while pidof etcd kube-apiserver >/dev/null; do sleep 1; done
+while pidof etcd kube-apiserver; do echo "Waiting for the kubelet to stop these processes"; sleep 2; done
 @else
 systemctl disable --now ${owner.unit()}
 @endif
@@ -44,8 +44,9 @@ quorate etcdctl -c ${name} -- member remove MEMBER_ID
 On the failed node, quarantine the old data and reset the node. The reset deletes `/etc/kubernetes/pki`, so first copy any files that you have added there:
 
 ```sh
-OLD=${owner.dataDir()}.before-$(date +%s)
-mkdir -p -m 700 ${owner.dataDir()} "$OLD" && find ${owner.dataDir()} -mindepth 1 -maxdepth 1 -exec mv -t "$OLD" {} + && kubeadm reset
+DATA=$(sed -n 's/^ *- --data-dir=//p' /etc/kubernetes/etcd.yaml)
+OLD=$DATA.before-$(date +%s)
+test -n "$DATA" && mkdir -p -m 700 "$DATA" "$OLD" && find "$DATA/" -mindepth 1 -maxdepth 1 -exec mv -t "$OLD" {} + && kubeadm reset
 ```
 
 On a healthy control plane node, delete the Node object and print a `kubeadm join` command. Then run the printed command on the failed node:

@@ -18,7 +18,7 @@ ${kubectl} logs FAILED_POD --tail 50
 
 If the member's data is lost or corrupt, replace the member with the steps below. A restart is not enough, because the pod's settings say that the cluster is new. If an operator or a start script replaces members, as Bitnami's does, follow its documentation instead. If the volume was lost with its node, first delete the claim and the pod, so that the pod starts elsewhere.
 
-The steps need `jq` and the same shell throughout. If one fails, delete the pod and start again. They assume that the pod's first container runs `etcd` directly, and mounts nothing with `subPath`. Replace `FAILED_POD` and `HEALTHY_POD`. In `OPTIONS`, put the `--cacert`, `--cert`, `--key` and `--user` options that `etcdctl` needs inside the healthy pod, if any:
+The steps need `jq` and the same shell throughout. If a command fails, leave the pod stopped, fix the cause, and repeat that command. Do not delete the pod: its successor could start an empty cluster. To repeat `add_container`, give the container a new name. They assume that the pod's first container runs `etcd` directly, and mounts nothing with `subPath`. Replace `FAILED_POD` and `HEALTHY_POD`. In `OPTIONS`, put the `--cacert`, `--cert`, `--key` and `--user` options that `etcdctl` needs inside the healthy pod, if any:
 
 ```sh
 POD=FAILED_POD HEALTHY=HEALTHY_POD OPTIONS=
@@ -46,7 +46,7 @@ ${kubectl} wait pod "$POD" --timeout 6m --for 'jsonpath={.status.containerStatus
 2. Remove the member, and add a learner with the same peer URL. etcd refuses a removal that would lose quorum. Do not continue after an error:
 
 ```sh
-member remove "$(member_id)" && member add "$POD" --learner --peer-urls "$PEER"
+{ [ -z "$(member_id)" ] || member remove "$(member_id)"; } && member add "$POD" --learner --peer-urls "$PEER"
 ```
 
 3. Move the old data into a directory `before-repair-*` on its volume:

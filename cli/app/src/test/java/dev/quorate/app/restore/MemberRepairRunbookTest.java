@@ -9,10 +9,13 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -44,6 +47,23 @@ class MemberRepairRunbookTest {
 
         assertThat(runbook).contains(removal);
         assertThat(runbook.substring(0, runbook.indexOf(removal))).contains(stop);
+    }
+
+    @Test
+    void quarantinesTheDataDirectoryOfTheManifestBeforeAReset(@TempDir Path node) throws Exception {
+        var data = node.resolve("fast-disk");
+        Files.createDirectories(data.resolve("member"));
+        Files.writeString(node.resolve("etcd.yaml"), "    - --data-dir=" + data + "\n");
+        var commands =
+                runbook(Installation.KUBEADM)
+                        .replaceFirst("(?s).*```sh\n([^`]*)kubeadm reset\n```.*", "$1")
+                        .replace("/etc/kubernetes", node.toString());
+        assertThat(commands).startsWith("DATA=").doesNotContain("/var/lib");
+
+        var shell = new ProcessBuilder("sh", "-c", commands + "test -d $OLD/member").start();
+
+        assertThat(shell.waitFor()).isZero();
+        assertThat(data).isEmptyDirectory();
     }
 
     private static String runbook(Installation installation) {
