@@ -139,7 +139,7 @@
                         -XX:CompilerDirectivesFile=${project.basedir}/hot-methods.json
                     </argLine>
                     <environmentVariables>
-                        <!-- Testcontainers would pull an image to clean up. The tests delete the whole engine. -->
+                        <!-- Testcontainers would pull an image to clean up. The tests remove their own containers. -->
                         <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
                         <!-- A preparation in the background would outlive its test. -->
                         <QUORATE_STARTUP_CACHE>off</QUORATE_STARTUP_CACHE>

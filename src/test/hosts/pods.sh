@@ -30,7 +30,8 @@ HELM=4.2.0
 COREDNS=1.8.4
 # Increase the last number after a change to download_tools or download_node.
 FILES=${QUORATE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/quorate}/test/pods/$KUBE-$HELM-$COREDNS-1
-SHARED=$FILES-leases
+# Each checkout has its own node, because the end of a run ends all processes that it has started.
+SHARED=$HERE/../target/pod-leases
 # kubeadm's kubelet gives pods this name server.
 DNS=10.96.0.10
 ADMIN=/etc/kubernetes/admin.conf

@@ -40,7 +40,7 @@ classes_named() {
     for name; do
         if [[ $name =~ ^[a-z-]+$ ]]; then
             found=$(classes_of_suite "$name")
-        elif [[ $name =~ ^([A-Za-z0-9.]+)(#[A-Za-z0-9*+]+)?$ ]]; then
+        elif [[ $name =~ ^([A-Za-z0-9.]+)(#[A-Za-z0-9]+)?$ ]]; then
             class=${BASH_REMATCH[1]}
             found=$(all_classes | sed -nE "/(^|\.)$class\$/s/\$/${BASH_REMATCH[2]}/p")
         else

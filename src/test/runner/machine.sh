@@ -82,6 +82,7 @@ prepare_startup_cache() {
 create_scratch() {
     remove_scratch
     scratch=$(mktemp -d "${TMPDIR:-/tmp}/quorate-XXXX")
+    ln -s "$root" "$scratch/checkout"
     ln -s "$scratch" "$SCRATCH_LINK"
     trap remove_scratch EXIT
     mkdir -p "$scratch/cache/etcd" "$cache/test"
@@ -94,8 +95,11 @@ create_scratch() {
 remove_scratch() {
     local directory
     directory=$(readlink "$SCRATCH_LINK") || return 0
-    end_test_processes "$directory"
-    rm -rf --one-file-system "$directory" 2>/dev/null || true
+    # A copy of a checkout has the link of the original, whose run may be in progress.
+    if [ "$directory/checkout" -ef "$root" ]; then
+        end_test_processes "$directory"
+        rm -rf --one-file-system "$directory" 2>/dev/null || true
+    fi
     rm "$SCRATCH_LINK"
 }
 
@@ -106,13 +110,14 @@ processes_with() {
 
 # Ends the processes of the run whose temporary directory is $1. SIGTERM lets the fixtures delete their test hosts.
 end_test_processes() {
-    local marker=QUORATE_CACHE=$1/cache give_up_at=$((SECONDS + 30)) signal
+    local marker=QUORATE_CACHE=$1/cache give_up_at=$((SECONDS + 60)) signal
     for signal in TERM CONT; do
         processes_with environ "$marker" | signal_all "$signal"
     done
     while [ -n "$(processes_with environ "$marker")" ] && [ "$SECONDS" -lt "$give_up_at" ]; do
         sleep 0.2
     done
+    processes_with environ "$marker" | signal_all KILL
     # Members do not inherit the environment.
     processes_with cmdline "data-dir=$1/" "data-dir=$root/src/test/target/" | signal_all KILL
 }

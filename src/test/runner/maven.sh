@@ -14,7 +14,7 @@ deadline=
 # Prints a line for each module that is compiled or tested, for each integration test class, and for each failed
 # class. After a silent minute, it prints what is running. Fails if a class has started and not finished.
 show_progress() {
-    local total=$1 finished=0 line module='' shown_at=$SECONDS message class seconds
+    local total=$1 finished=0 line module='' compiled='' shown_at=$SECONDS message class seconds
     local -A running=()
     local result='Tests run: ([0-9]+), Failures: [0-9]+, Errors: [0-9]+, Skipped: ([0-9]+)'
     # An exit code above 128 means that the read has timed out.
@@ -22,7 +22,8 @@ show_progress() {
         message=
         if [[ $line =~ ---\ .*\ @\ quorate-([a-z-]+) ]]; then
             module=${BASH_REMATCH[1]/#tests/src\/test}
-        elif [[ $line =~ Compiling\ .*\ to\ target/test-classes ]]; then
+        elif [[ $line = *'] Compiling '* && $module != "$compiled" ]]; then
+            compiled=$module
             message="  Compiling $module"
         elif [[ $line =~ \]\ Running\ (dev\.quorate[A-Za-z0-9.]+)$ ]]; then
             class=${BASH_REMATCH[1]##*.}
@@ -118,6 +119,7 @@ build() {
 }
 
 # Runs the tests of the tier $1 in the classes $2, with further options for Maven. The reports show failed tests.
+# This function fails only if the deadline has stopped Maven.
 run_tests() {
     local tier=$1 classes=$2 units integration tags status=0
     shift 2
@@ -142,7 +144,7 @@ run_tests() {
     rm -f src/test/target/failsafe-reports/failsafe-summary.xml
     maven "$(wc -w <<<"$classes")" verify "${options[@]}" "$@" || status=$?
     if [ "$status" = "$TIME_IS_UP" ]; then
-        say "The time is up. The interrupted class has no result."
+        return 1
     elif [ "$status" != 0 ]; then
         problems+=("Maven did not run all tests:"$'\n'"$(maven_errors)")
     fi

@@ -69,13 +69,24 @@ forget_failed_results() {
 
 # A mistyped method, or a class of another tier, must not pass unnoticed beside other tests.
 require_results_for() {
-    local name class
+    local name class method
     for name; do
-        class=${name%#*}
-        if [ -z "$(class_results | awk -v name="${class##*.}" '($1 == name || $2 == name) && $4 > 0')" ]; then
-            problems+=("No test of the full tier matches $name. For tests with the tag explore: src/test/run explore 30 $class")
+        class=${name%#*} method=
+        if [[ $name = *'#'* ]]; then
+            method=${name#*#}
+        fi
+        if [ -z "$(class_results | awk -v name="${class##*.}" '($1 == name || $2 == name) && $4 > $6')" ] ||
+            ! grep -rqF "<testcase name=\"$method" "$reports"; then
+            problems+=("No test ran for $name. Its tests were skipped, belong to another tier, or do not exist.")
         fi
     done
+}
+
+forbid_unexpected_skips() {
+    local skips
+    if ! skips=$(src/test/unexpected-skips "$reports"); then
+        problems+=("These tests were skipped although this machine has their prerequisites:"$'\n'"$skips")
+    fi
 }
 
 totals() {
@@ -83,8 +94,12 @@ totals() {
         END {printf "Tests run: %d, Failures: %d, Skipped: %d\n", tests, failed, skipped}'
 }
 
+any_test_ran() {
+    [ -n "$(class_results | awk '$4 > $6')" ]
+}
+
 has_passed() {
-    [ ${#problems[@]} = 0 ] && [[ $(totals) = 'Tests run: '[1-9]*', Failures: 0,'* ]]
+    [ ${#problems[@]} = 0 ] && any_test_ran && [ -z "$(class_results | awk '$5 > 0')" ]
 }
 
 print_failures() {
@@ -95,6 +110,8 @@ print_failures() {
         echo "  Details: ${report%.xml}.txt"
         if [[ $report =~ /seed-([0-9]+)/ ]]; then
             echo "  Repeat:  src/test/run replay ${BASH_REMATCH[1]} $test"
+        elif [[ $action = default || $action = smoke ]]; then
+            echo "  Repeat:  src/test/run $action $test"
         else
             echo "  Repeat:  src/test/run $test"
         fi
@@ -108,6 +125,7 @@ summarize() {
     tests_that skipped | sed -E 's/^[^ ]* ([^# ]*)[^ ]* +/Skipped in \1: /' | sort -u
     print_failures
     [ ${#problems[@]} = 0 ] || printf '%s\n' "${problems[@]}"
+    any_test_ran || echo "No test ran to its end."
     totals
     if has_passed; then
         echo "PASSED in $took"

@@ -106,8 +106,25 @@ class TestRunnerTest {
 
     @Test
     void failsIfANamedMethodDoesNotExist() throws Exception {
-        assertThat(run("KeyTest FaultIT#missing").expect(1).out())
-                .contains("matches FaultIT#missing");
+        assertThat(run("FaultIT#works FaultIT#missing").expect(1).out())
+                .contains("No test ran for FaultIT#missing");
+    }
+
+    @Test
+    void failsIfEveryNamedTestIsSkipped() throws Exception {
+        write("JourneyIT", "skips");
+
+        assertThat(run("default JourneyIT").expect(1).out()).contains("No test ran for JourneyIT");
+    }
+
+    @Test
+    void leavesTheTemporaryDirectoryOfAnotherCheckoutAlone(@TempDir Path other) throws Exception {
+        shell("mkdir -p target/tests && ln -s '%s' target/tests/scratch".formatted(other))
+                .expect(0);
+
+        run("").expect(0);
+
+        assertThat(other).exists();
     }
 
     @ParameterizedTest

@@ -59,6 +59,23 @@ class ServerRepairIT {
     }
 
     @Test
+    void replacesAWipedMemberThroughALearner() throws Exception {
+        var cluster = createWithDaemon(3, GRACE);
+        try (var writer = RecordingWriter.to(cluster)) {
+            fleet.host(2)
+                    .succeed(
+                            "rm -rf /var/lib/etcd/prod/member; systemctl kill -s KILL"
+                                    + " quorate-etcd-prod");
+
+            awaitHealthy(cluster, "name", "prod-1", "prod-3", "prod-4");
+
+            assertThat(cluster.hasCompletedStep("AddLearner", "prod-4")).isTrue();
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
+    @Test
     void replacesALostHostInItsZoneAndReusesItWhenItReturns() throws Exception {
         var cluster = createWithDaemon(6, GRACE);
         try (var writer = RecordingWriter.to(cluster)) {

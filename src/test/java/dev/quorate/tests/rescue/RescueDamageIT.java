@@ -3,6 +3,7 @@ package dev.quorate.tests.rescue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.junit.jupiter.api.Tag;
@@ -161,7 +162,9 @@ class RescueDamageIT {
                         List.of(Damage.DB_ZERO_PAGES, Damage.DB_TRUNCATED));
         var members = new ArrayList<DamagedDirectory>();
         for (var i = 0; i < kinds.size(); i++) {
-            members.add(DamagedDirectory.of(cluster, i, scratch, new Random(i), kinds.get(i)));
+            members.add(
+                    DamagedDirectory.of(
+                            cluster, i, scratch, new Random(TestTier.seed(0) + i), kinds.get(i)));
         }
 
         var together =
