@@ -2,7 +2,7 @@
 # Prepares this machine for a run, and cleans up afterward.
 
 # Each entry is a program and its Debian package.
-SMOKE_TOOLS=(chromium:chromium debootstrap:debootstrap ip:iproute2 ssh:openssh-client)
+SMOKE_TOOLS=(chromium:chromium debootstrap:debootstrap ip:iproute2 ssh:openssh-client pgrep:procps)
 FULL_TOOLS=("${SMOKE_TOOLS[@]}" age:age zstd:zstd jq:jq zsh:zsh rpmbuild:rpm gpg:gnupg mkfs.ext4:e2fsprogs)
 
 # This link points to the temporary directory of the current run, or of a run that was killed.

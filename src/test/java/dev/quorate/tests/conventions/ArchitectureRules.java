@@ -386,14 +386,15 @@ final class ArchitectureRules {
     }
 
     /// Selects the planner, the retention policy and the records of a spec. `Pruner` applies a
-    /// retention plan, so it is not pure.
+    /// retention plan and `ArchiveReplay` reads backups for it, so they are not pure.
     private static DescribedPredicate<JavaClass> arePure() {
         return DescribedPredicate.describe(
                 "are pure",
                 type ->
                         isIn(type, PLAN)
                                 || (isIn(type, "dev.quorate.backup.retention")
-                                        && !type.getName().contains(".Pruner"))
+                                        && !type.getName().contains(".Pruner")
+                                        && !type.getName().contains(".ArchiveReplay"))
                                 || (isIn(type, SPEC) && type.isRecord()));
     }
 

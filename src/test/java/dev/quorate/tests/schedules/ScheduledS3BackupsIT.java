@@ -35,10 +35,14 @@ class ScheduledS3BackupsIT {
         var scheduled = ScheduledCluster.create(MANAGER, "orders", "*/10 * * * * ?");
         var cluster = scheduled.cluster();
         var spec = cluster.directory().resolve("cluster.yaml");
-        var store =
-                "    store: s3://scheduled\n    s3: {endpoint: \"%s\", region: eu-1, pathStyle: true}"
+        var backup =
+"""
+  backup:
+    store: s3://scheduled
+    s3: {endpoint: "%s", region: eu-1, pathStyle: true}
+"""
                         .formatted(s3.endpoint());
-        Files.writeString(spec, Files.readString(spec).replaceFirst("(?m)^    store: .*", store));
+        Files.writeString(spec, Files.readString(spec).replace("  backup:\n", backup));
         var identity = scheduled.encrypt(keys);
         var signer = SigningKey.load(cluster.directory().resolve("pki/signer/key.pem"));
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "/order/1", "v");

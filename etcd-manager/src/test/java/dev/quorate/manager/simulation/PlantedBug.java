@@ -24,13 +24,14 @@ enum PlantedBug {
             "linearizable-member-list", BugHooks.inEtcd(ProbeBugs::readsWithoutQuorum)),
     LISTS_MEMBERS_WITHOUT_BARRIER(
             "linearizable-member-list", BugHooks.inEtcd(ProbeBugs::listsMembersWithoutBarrier)),
-    MISSES_ELECTIONS("same-raft-term", BugHooks.inEtcd(ProbeBugs::missesElections), 682),
+    MISSES_ELECTIONS("same-raft-term", BugHooks.inEtcd(ProbeBugs::missesElections), 92),
     COUNTS_LEARNERS_AS_VOTERS(
             "one-change-at-a-time", BugHooks.inEtcd(ProbeBugs::countsLearnersAsVoters)),
     ADDS_VOTERS_DIRECTLY("learner-first", BugHooks.inEtcd(MembershipBugs::addsVotersDirectly)),
     PROMOTES_LAGGING_LEARNER(
             "learner-caught-up", BugHooks.inEtcd(ProbeBugs::promotesLaggingLearner)),
-    REMOVES_TWO_AT_ONCE("one-change-at-a-time", BugHooks.inEtcd(MembershipBugs::removesTwoAtOnce)),
+    REMOVES_TWO_AT_ONCE(
+            "one-change-at-a-time", BugHooks.inEtcd(MembershipBugs::removesTwoAtOnce), 26),
     RETRIES_AFTER_LOST_RESPONSE(
             "linearizable-member-list", BugHooks.inEtcd(MembershipBugs::retriesAfterLostResponse)),
     IGNORES_CLUSTER_ID("foreign-etcd-ignored", BugHooks.inEtcd(ProbeBugs::ignoresClusterId)),
@@ -44,17 +45,18 @@ enum PlantedBug {
     SKIPS_JOURNAL_INTENT(
             "journal-before-effect", BugHooks.inRecords(StateBugs::skipsJournalIntent)),
     EXPIRES_TIMEOUTS_EARLY("restart-limit", BugHooks.inClock(HostBugs::expiresTimeoutsEarly)),
-    FORGETS_REPLACEMENTS("replacement-limit", BugHooks.inRecords(StateBugs::forgetsReplacements)),
+    FORGETS_REPLACEMENTS(
+            "replacement-limit", BugHooks.inRecords(StateBugs::forgetsReplacements), 93),
     FORGETS_RESTARTS("restart-limit", BugHooks.inRecords(StateBugs::forgetsRestarts)),
     FORGETS_REQUESTED_SIZE(
-            "member-count-", BugHooks.inRecords(StateBugs::forgetsRequestedSize), 205),
-    IGNORES_PAUSE("pause-respected", BugHooks.inRecords(StateBugs::ignoresPause)),
+            "member-count-", BugHooks.inRecords(StateBugs::forgetsRequestedSize), 70),
+    IGNORES_PAUSE("pause-respected", BugHooks.inRecords(StateBugs::ignoresPause), 188),
     IGNORES_MAINTENANCE(
-            "maintenance-respected", BugHooks.inRecords(StateBugs::ignoresMaintenance), 1_012),
+            "maintenance-respected", BugHooks.inRecords(StateBugs::ignoresMaintenance), 91),
     TRUSTS_IDENTITY_RECORD(
             "removed-member-fenced", BugHooks.inHosts(HostBugs::trustsIdentityRecord), 1536),
     CACHES_HOST_ADDRESSES(
-            "step-targets-named-member", BugHooks.inHosts(HostBugs::cachesHostAddresses), 175),
+            "step-targets-named-member", BugHooks.inHosts(HostBugs::cachesHostAddresses), 167),
     TREATS_UNREACHABLE_AS_WIPED(
             "intact-member-", BugHooks.inHosts(HostBugs::treatsUnreachableAsWiped)),
     IGNORES_LAST_LOG_INDEX(

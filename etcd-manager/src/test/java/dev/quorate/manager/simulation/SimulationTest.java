@@ -17,7 +17,7 @@ import java.util.function.LongFunction;
 class SimulationTest {
     private static final long FIRST_SEED = TestTier.seed(1);
     private static final int SEEDS =
-            Integer.getInteger("simulation.seeds", TestTier.current().isThorough() ? 2_000 : 200);
+            Integer.getInteger("simulation.seeds", TestTier.current().isThorough() ? 2_000 : 500);
     private static final int BENIGN_RUNS = 220;
 
     /// The minimum frequency of each fault kind, so that all kinds are covered.
