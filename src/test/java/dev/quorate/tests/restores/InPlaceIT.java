@@ -391,6 +391,25 @@ class InPlaceIT {
 
     @Test
     @Tag("journey")
+    void recoversQuorumWithAllWritesAfterTwoDisksAreLost() throws Exception {
+        var cluster = quorate.create("dev", 3, VERSION);
+        quorate.succeed(words("backup now -c dev"));
+        try (var writer = RecordingWriter.to(cluster)) {
+            writer.stop();
+            // A write through the survivor shows that it has applied all earlier writes.
+            put(cluster, cluster.endpoints().getLast(), "config", "latest");
+            cluster.wipe("local-1");
+            cluster.wipe("local-2");
+
+            quorate.succeed(words("dr recover-quorum -c dev --confirm dev"));
+
+            writer.verifyAllPresent(cluster);
+        }
+        assertThat(ManagedCluster.each(cluster.status(), "state"))
+                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+    }
+
+    @Test
     void recoversQuorumFromSurvivorThatIsAheadOfBackups() throws Exception {
         var cluster = quorate.create("dev", 3, VERSION);
         var survivor = cluster.endpoints().getLast();

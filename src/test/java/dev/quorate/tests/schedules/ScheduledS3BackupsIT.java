@@ -36,11 +36,11 @@ class ScheduledS3BackupsIT {
         var cluster = scheduled.cluster();
         var spec = cluster.directory().resolve("cluster.yaml");
         var backup =
-"""
-  backup:
-    store: s3://scheduled
-    s3: {endpoint: "%s", region: eu-1, pathStyle: true}
-"""
+                """
+                  backup:
+                    store: s3://scheduled
+                    s3: {endpoint: "%s", region: eu-1, pathStyle: true}
+                """
                         .formatted(s3.endpoint());
         Files.writeString(spec, Files.readString(spec).replace("  backup:\n", backup));
         var identity = scheduled.encrypt(keys);
