@@ -13,6 +13,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -126,7 +127,7 @@ public final class Conditions {
                                                         .formatted(spec.name()))));
         conditions.addAll(HistoryConditions.of(state, view, recovery));
         conditions.addAll(automation(spec.name(), state.suspensions(), recovery));
-        var lifecycle = lifecycle(state.record().state());
+        var lifecycle = lifecycle(state.record());
         if (lifecycle.isPresent()) {
             // The usual remedies, such as a restore, are wrong for a half-created or half-destroyed
             // cluster.
@@ -169,16 +170,21 @@ public final class Conditions {
                         .withRemedy(remedy.formatted(state.name())));
     }
 
-    /// Returns the condition of a cluster that is half created or half destroyed.
-    public static Optional<Condition> lifecycle(State state) {
-        var message =
-                state == State.DESTROYING
-                        ? "cluster destruction has not finished"
-                        : state == State.RESTORING
-                                ? "the in-place restore has not finished"
-                                : "cluster creation or restore has not finished";
-        return Optional.of(Condition.of(Type.LIFECYCLE_INCOMPLETE, message))
-                .filter(_ -> state != State.ACTIVE && state != State.DESTROYED);
+    /// Returns the condition of a cluster that is half created, restored or destroyed.
+    public static Optional<Condition> lifecycle(ClusterRecord record) {
+        if (record.hasMismatch()) {
+            return incomplete("the restore failed verification; the members serve unverified data");
+        }
+        return switch (record.state()) {
+            case ACTIVE, DESTROYED -> Optional.empty();
+            case BOOTSTRAPPING -> incomplete("cluster creation or restore has not finished");
+            case RESTORING -> incomplete("the in-place restore has not finished");
+            case DESTROYING -> incomplete("cluster destruction has not finished");
+        };
+    }
+
+    private static Optional<Condition> incomplete(String message) {
+        return Optional.of(Condition.of(Type.LIFECYCLE_INCOMPLETE, message));
     }
 
     /// Returns the condition of a cluster that the daemon no longer probes.

@@ -121,7 +121,7 @@ public record LiveStatus(AppContext app, StatusService statuses, Probes probes) 
         if (standby()) {
             return Optional.of("this daemon is on standby: another daemon is active");
         }
-        return Conditions.lifecycle(cluster.record().state())
+        return Conditions.lifecycle(cluster.record())
                 .map(Condition::message)
                 .or(() -> probes.failure(cluster.name()));
     }

@@ -21,6 +21,7 @@ import dev.quorate.manager.control.CertificateValidity;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.LockManager.Role;
@@ -264,7 +265,8 @@ public final class ClusterCollector implements ReconcileListener {
     ///
     /// @param active the conditions that have begun. Without a probe, none is known to have ended.
     public Optional<List<Condition>> conditions(List<Condition> active) {
-        var lifecycle = lifecycle();
+        var record = record();
+        var lifecycle = record.map(ClusterRecord::state).orElse(State.ACTIVE);
         if (lifecycle != State.ACTIVE) {
             monitoredAt = clock.instant();
             probeOutdated = true;
@@ -281,7 +283,9 @@ public final class ClusterCollector implements ReconcileListener {
             }
             var kept = lifecycle == State.RESTORING ? active : List.<Condition>of();
             return Optional.of(
-                    Conditions.lifecycle(lifecycle).map(added -> with(kept, added)).orElse(kept));
+                    record.flatMap(Conditions::lifecycle)
+                            .map(added -> with(kept, added))
+                            .orElse(kept));
         }
         var reported =
                 active.stream().anyMatch(each -> each.type() == Condition.Type.NOT_MONITORED);
@@ -318,7 +322,11 @@ public final class ClusterCollector implements ReconcileListener {
     }
 
     private State lifecycle() {
-        return read(() -> state.record().state(), State.ACTIVE);
+        return record().map(ClusterRecord::state).orElse(State.ACTIVE);
+    }
+
+    private Optional<ClusterRecord> record() {
+        return read(() -> Optional.of(state.record()), Optional.empty());
     }
 
     /// A step of an operation may delay the next probe, but does not explain an earlier delay.
