@@ -1,6 +1,7 @@
 package dev.quorate.tests.gameday;
 
 import dev.quorate.manager.simulation.TestTier;
+import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.SystemdEtcd;
@@ -78,7 +79,7 @@ class GameDayIT {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("unitSeeds")
     void printedCommandsRecoverAdoptedSystemdUnits(long seed) throws Exception {
-        try (var etcd = SystemdEtcd.start(SystemdEtcd.Style.KUBESPRAY, Fleet.VERSION)) {
+        try (var etcd = SystemdEtcd.start(SystemdEtcd.Style.KUBESPRAY, AdoptedRelease.VERSION)) {
             etcd.copyCertificate(root.resolve("client"));
             play(seed, new Site.Units(etcd, root.resolve("client")));
         }
