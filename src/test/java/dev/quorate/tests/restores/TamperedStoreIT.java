@@ -255,8 +255,11 @@ class TamperedStoreIT {
         var manifest = snapshot(newer).resolve("manifest.json");
         replace(manifest, signed(read(manifest)));
 
-        restore(bench.manager, "--to-snapshot", newer)
-                .expectRefusal(12, "signed by the untrusted key", "--to-snapshot " + older);
+        var refusal = restore(bench.manager, "--to-snapshot", newer);
+        refusal.expectRefusal(12, "signed by the untrusted key", "--to-snapshot " + older);
+        assertThat(refusal.err())
+                .as("anyone who can write to the store can sign")
+                .doesNotContain("--trust");
         assertThat(expectRestored("--latest")).isEqualTo(last);
         expectReported(newer, "signed by another key");
     }
