@@ -10,12 +10,17 @@ import com.google.googlejavaformat.java.JavaFormatterOptions.Style;
 import com.google.googlejavaformat.java.RemoveUnusedImports;
 import com.google.googlejavaformat.java.StringWrapper;
 
+import dev.quorate.io.Sha256;
+
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 
 /// Checks that all sources are formatted with google-java-format (AOSP: 4 spaces, 100 columns).
 ///
@@ -29,18 +34,48 @@ class FormattingTest {
             new Formatter(JavaFormatterOptions.builder().style(Style.AOSP).build());
 
     @Test
-    void allSourcesAreFormatted() {
+    void allSourcesAreFormatted() throws IOException {
         var repository = Repository.current();
-        List<Path> sources = repository.sources();
+        var digests = digests(repository.sources());
+        assertThat(digests).isNotEmpty();
+        var cache = cacheFile(repository);
+        var formatted =
+                Files.exists(cache) ? Set.copyOf(Files.readAllLines(cache)) : Set.<String>of();
 
-        assertThat(sources).isNotEmpty();
-        assertThat(
-                        sources.parallelStream()
-                                .filter(this::differs)
-                                .map(repository::relative)
-                                .toList())
-                .as("to reformat: src/test/run format")
-                .isEmpty();
+        var unformatted =
+                digests.keySet().parallelStream()
+                        .filter(source -> !formatted.contains(digests.get(source)))
+                        .filter(this::differs)
+                        .map(repository::relative)
+                        .toList();
+
+        assertThat(unformatted).as("to reformat: src/test/run format").isEmpty();
+        if (!APPLY) {
+            Files.write(cache, digests.values());
+        }
+    }
+
+    /// Returns the file with the digests of the sources that have passed, which saves a minute. Its
+    /// name changes with the build files, which set the formatter's version, and with this test.
+    private static Path cacheFile(Repository repository) throws IOException {
+        var tests = repository.root().resolve("src/test");
+        var rules =
+                List.of(
+                        repository.root().resolve("pom.xml"),
+                        tests.resolve("pom.xml"),
+                        tests.resolve(
+                                "java/"
+                                        + FormattingTest.class.getName().replace('.', '/')
+                                        + ".java"));
+        return tests.resolve("target/formatted-%x".formatted(digests(rules).hashCode()));
+    }
+
+    private static Map<Path, String> digests(List<Path> files) throws IOException {
+        var digests = new TreeMap<Path, String>();
+        for (var file : files) {
+            digests.put(file, Sha256.of(file).hex());
+        }
+        return digests;
     }
 
     /// Returns whether the file needs formatting. In apply mode, reformats it and returns false.

@@ -106,7 +106,7 @@ class SharedStateCommandsIT {
                         "--recipient",
                         recipient,
                         "--yes");
-        assertThat(adopted.err()).contains("every manager must mount");
+        assertThat(adopted.err()).containsIgnoringWhitespaces("every manager must mount");
         var spec = Files.readString(a.stateRoot().resolve("clusters/prod/cluster.yaml"));
         var changed =
                 Files.writeString(

@@ -12,6 +12,7 @@ import dev.quorate.backup.repository.HourlyHistory;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -255,6 +256,7 @@ class ThinningTest {
     }
 
     @Test
+    @Tag("slow")
     void throttlesRemovalOfTheArchiveAfterTheWindowWasShortened() throws Exception {
         history.pass(7 * 24);
         prune();
@@ -271,6 +273,7 @@ class ThinningTest {
     }
 
     @Test
+    @Tag("slow")
     void thinsADayOfSnapshotsAlthoughAnOlderBackupExpires() throws Exception {
         var policy = new RetentionPolicy(1, Duration.ofDays(3), 2, 5, 0);
         history.pass(6 * 24);
