@@ -3,6 +3,7 @@ package dev.quorate.tests.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.Disk;
+import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -31,7 +32,8 @@ public record DaemonTestCluster(Quorate quorate, ManagedCluster cluster) {
     /// How long to wait for the daemon before starting members manually.
     private static final Duration MANUAL_RESTART_DELAY = Duration.ofSeconds(30);
 
-    private static final int LARGE_BYTES = 100_000;
+    /// A few such values must fill the 16 MiB by which bbolt extends its file.
+    private static final int LARGE_BYTES = 1_000_000;
 
     public static DaemonTestCluster create(Quorate quorate, String name) throws Exception {
         var cluster = quorate.create(name, 3, "3.6.16");
@@ -171,11 +173,12 @@ public record DaemonTestCluster(Quorate quorate, ManagedCluster cluster) {
     public void writeLargeValueVia(String host) {
         var member = member(status(), seen -> seen.path("host").asString().equals(host));
         try {
-            cluster.etcdctl(
-                    ManagedCluster.endpoint(member),
-                    "put",
-                    "large-" + System.nanoTime(),
-                    "v".repeat(LARGE_BYTES));
+            new Etcdctl(cluster.programs(), cluster.tls())
+                    .run(
+                            ManagedCluster.endpoint(member),
+                            "v".repeat(LARGE_BYTES),
+                            "put",
+                            "large-" + System.nanoTime());
         } catch (IllegalStateException noQuorumAnyMore) {
             // Expected once the disks are full.
         } catch (IOException | InterruptedException e) {
