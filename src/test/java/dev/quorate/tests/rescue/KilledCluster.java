@@ -153,7 +153,7 @@ record KilledCluster(
             writer.finish(writer.startRound());
         }
         if (etcd.members().size() == 1) {
-            writer.startRound().get(LoadWriter.ROUND / 4).get();
+            writer.startLastRound().get(LoadWriter.ROUND / 4).get();
         } else {
             // With requests in flight, the truth would depend on the next election.
             etcd.awaitReady();

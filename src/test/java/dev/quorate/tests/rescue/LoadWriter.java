@@ -95,6 +95,16 @@ final class LoadWriter {
 
     /// Sends one round of requests without waiting for the responses.
     List<Future<?>> startRound() {
+        return startRound(true);
+    }
+
+    /// Sends the round that the kill interrupts. A workload that retries its conflicts has none in
+    /// this round, because the kill could come before the retry.
+    List<Future<?>> startLastRound() {
+        return startRound(workload == Workload.CONFLICTS);
+    }
+
+    private List<Future<?>> startRound(boolean conflicts) {
         var pending = new ArrayList<Future<?>>();
         random.ints(0, CHANGING_KEYS)
                 .distinct()
@@ -104,7 +114,7 @@ final class LoadWriter {
                 .forEach(n ->
                         pending.addAll(
                                 kubernetes
-                                        ? kubernetesRequests(key(n))
+                                        ? kubernetesRequests(key(n), conflicts)
                                         : List.of(mixedRequest(n))));
         return pending;
     }
@@ -120,11 +130,11 @@ final class LoadWriter {
                         .getRevision());
     }
 
-    private List<Future<?>> kubernetesRequests(String key) {
+    private List<Future<?>> kubernetesRequests(String key, boolean conflicts) {
         var current = history.latest(key);
         var lease = key.startsWith("/registry/events/") ? leases.getLast() : 0;
         var choice = random.nextInt(100);
-        if (choice < 8 && current.getVersion() > 0) {
+        if (conflicts && choice < 8 && current.getVersion() > 0) {
             // A conflict: the key exists already, or another client has updated it.
             var conflict =
                     guarded(

@@ -57,7 +57,7 @@ public final class DrRescueCommand extends BaseCommand {
 
     @Option(
             names = "--include-doubtful",
-            description = "Keep keys from unreferenced pages, which may have been deleted.")
+            description = "Keep keys that may have been deleted or have another value.")
     private boolean includeDoubtful;
 
     @Option(
@@ -181,7 +181,7 @@ public final class DrRescueCommand extends BaseCommand {
         print(
                 "Doubtful",
                 result.doubtful().names(),
-                "that may have been deleted, "
+                "that may be deleted or wrong, "
                         + (includeDoubtful
                                 ? "included:"
                                 : "left out (keep with --include-doubtful):"));

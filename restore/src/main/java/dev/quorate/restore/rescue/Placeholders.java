@@ -77,7 +77,6 @@ final class Placeholders implements AutoCloseable {
     private final RaftLog log;
     private final Anchor anchor;
     private final long before;
-    private boolean failures;
     private long sub = FIRST_SUB;
 
     Placeholders(RaftLog log, Anchor anchor) throws IOException {
@@ -260,7 +259,6 @@ final class Placeholders implements AutoCloseable {
     private void settle(long successes, boolean counted) {
         boolean decided =
                 counted && (successes <= 0 || successes >= guesses.size() + unlikely.size());
-        failures |= successes < guesses.size();
         for (int i = 0; i < guesses.size(); i++) {
             add(i < successes ? guesses.get(i).succeeds() : guesses.get(i).fails());
             if (!decided) {
@@ -271,7 +269,6 @@ final class Placeholders implements AutoCloseable {
             add(unlikely.get(i));
             if (!decided) {
                 unproven.add(unlikely.get(i).key().hash(0));
-                failures |= unlikely.get(i).version() == 0;
             }
         }
         guesses.clear();
@@ -290,10 +287,9 @@ final class Placeholders implements AutoCloseable {
         }
     }
 
-    /// Returns the hashes of the keys whose value depends on an unproven guess. If no guess is
-    /// known to have failed, all are taken to have succeeded.
+    /// Returns the hashes of the keys whose value depends on an unproven guess.
     Set<Long> doubtful() {
-        return failures ? unproven : Set.of();
+        return unproven;
     }
 
     /// Writes the remaining placeholders below a revision, and returns their number.
