@@ -44,9 +44,10 @@ public record ServiceStatus(String text) {
 
     /// Returns whether this is a failure that has lasted long enough to be reported. A new daemon
     /// may have to start the members first. A timeout gets longer, because a JVM that starts on a
-    /// busy machine causes it too.
+    /// busy machine causes it too. etcd may end such a slow handshake by closing the connection.
     public boolean isConfirmedAfter(Duration lasted) {
-        return isFailing() && lasted.toSeconds() >= (text.contains("timed out") ? 90 : 15);
+        boolean mayBeSlow = text.contains("timed out") || text.contains(" closed");
+        return isFailing() && lasted.toSeconds() >= (mayBeSlow ? 90 : 15);
     }
 
     /// Returns the text without its first word.

@@ -18,4 +18,14 @@ class ServiceStatusTest {
         assertThat(slow.isConfirmedAfter(Duration.ofSeconds(90))).isTrue();
         assertThat(ServiceStatus.starting("prod").isConfirmedAfter(Duration.ofHours(1))).isFalse();
     }
+
+    @Test
+    void closedConnectionMustLastAsLongAsATimeout() {
+        var closed =
+                ServiceStatus.failing(
+                        "cannot reach 127.0.0.1:2379: Network closed for unknown reason");
+
+        assertThat(closed.isConfirmedAfter(Duration.ofSeconds(15))).isFalse();
+        assertThat(closed.isConfirmedAfter(Duration.ofSeconds(90))).isTrue();
+    }
 }
