@@ -142,6 +142,7 @@ run_tests() {
     fi
     # Failsafe would add the failures of an earlier run.
     rm -f src/test/target/failsafe-reports/failsafe-summary.xml
+    say "Running test classes: $(wc -w <<<"$classes")"
     maven "$(wc -w <<<"$classes")" verify "${options[@]}" "$@" || status=$?
     if [ "$status" = "$TIME_IS_UP" ]; then
         return 1

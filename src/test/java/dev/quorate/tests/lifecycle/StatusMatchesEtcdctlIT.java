@@ -102,7 +102,7 @@ class StatusMatchesEtcdctlIT {
     }
 
     /// Runs a script with only Quorate and system tools on the PATH, and asserts that standard
-    /// error is empty.
+    /// error has nothing but the progress lines of a slow connection.
     private List<String> shell(String script) throws IOException, InterruptedException {
         var out = Files.createTempFile("shell", ".out");
         var err = Files.createTempFile("shell", ".err");
@@ -115,7 +115,7 @@ class StatusMatchesEtcdctlIT {
         var process = builder.start();
         try {
             assertThat(process.waitFor(SHELL_DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
-            assertThat(err).isEmptyFile();
+            assertThat(Files.readAllLines(err)).allMatch(line -> line.startsWith("  … "));
             assertThat(process.exitValue()).isZero();
             return Files.readAllLines(out).stream().filter(line -> !line.isEmpty()).toList();
         } finally {

@@ -13,6 +13,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
@@ -586,10 +587,13 @@ class InPlaceIT {
     }
 
     /// etcdctl reconnects, and exits only when the server cancels the watch.
-    private static Future<String> watch(ManagedCluster cluster, Endpoint endpoint, long revision) {
+    private static Future<String> watch(ManagedCluster cluster, Endpoint endpoint, long revision)
+            throws Exception {
+        // The watch must outlast the restore. The deadline for its result starts afterward.
+        var etcdctl = new Etcdctl(cluster.programs(), cluster.tls(), Duration.ofMinutes(10));
         var task =
                 new FutureTask<>(
-                        () -> cluster.etcdctl(endpoint, "watch", "config", "--rev=" + revision));
+                        () -> etcdctl.run(endpoint, "", "watch", "config", "--rev=" + revision));
         Thread.startVirtualThread(task);
         return task;
     }
