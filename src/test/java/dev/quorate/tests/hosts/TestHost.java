@@ -100,4 +100,9 @@ public final class TestHost {
     public void connect() {
         script.succeed("connect", name);
     }
+
+    /// Waits until the host accepts SSH logins.
+    public void awaitSsh() {
+        script.succeed("await", name);
+    }
 }

@@ -126,6 +126,7 @@ class ServerRecoveryIT {
         run("dr recover-quorum -c prod --confirm prod --override unreachable-hosts --reason lost")
                 .expect(0);
         fleet.host(4).connect();
+        fleet.host(4).awaitSsh();
 
         // No host is left for the third member.
         assertThat(run("member add h4 -c prod --yes").expect(6).err())
