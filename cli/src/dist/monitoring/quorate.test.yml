@@ -95,6 +95,20 @@ tests:
               summary: "Cluster empty was restored or re-created outside Quorate."
               description: "Run: quorate cluster status -c empty"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+  - name: QuorateBackupsDiverged
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", type="HistoryForked", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", type="ArchiveMismatch", severity="critical"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateBackupsDiverged
+        exp_alerts:
+          - exp_labels: {cluster: bad, type: HistoryForked, severity: critical}
+            exp_annotations:
+              summary: "The backups of bad contradict each other or the cluster."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-backups-have-diverged"
   - name: QuorateRepairBlocked
     interval: 1m
     input_series:

@@ -32,7 +32,7 @@ You need Quorate ${book.facts().toolVersion()} or later, and ${book.needed()}. T
 Quorate does not back up ${owner.alsoNeeded()}; keep a copy elsewhere.
 @endif
 
-Check the restore point. If etcd has restarted with an empty data directory, the latest point is that empty cluster, and the plan names the `--to-revision` to use instead of `--latest`:
+Check the restore point. If most members have restarted with empty data directories, the latest point is that empty cluster, and the plan names the `--to-revision` to use instead of `--latest`:
 
 ```sh
 quorate restore plan -c ${name} --latest --to-file ${SNAPSHOT}${book.newMachineOptions()}

@@ -49,6 +49,13 @@ groups:
           summary: "Cluster {{ $labels.cluster }} was restored or re-created outside Quorate."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+      - alert: QuorateBackupsDiverged
+        expr: quorate_cluster_condition{type=~"HistoryForked|MinorityServing|ArchiveMismatch"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The backups of {{ $labels.cluster }} contradict each other or the cluster."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-backups-have-diverged"
       - alert: QuorateRepairBlocked
         expr: quorate_auto_repair_blocked == 1
         for: 10m

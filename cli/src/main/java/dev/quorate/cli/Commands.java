@@ -17,6 +17,7 @@ import dev.quorate.cli.admin.UiCommand;
 import dev.quorate.cli.backup.ArchiveCommand;
 import dev.quorate.cli.backup.ArchiveStatusCommand;
 import dev.quorate.cli.backup.BackupAcceptLossCommand;
+import dev.quorate.cli.backup.BackupChooseBranchCommand;
 import dev.quorate.cli.backup.BackupCommand;
 import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
@@ -313,6 +314,7 @@ final class Commands {
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),
                 new Verb("release", BackupReleaseCommand::new),
+                new Verb("choose-branch", BackupChooseBranchCommand::new),
                 new Verb("accept-loss", BackupAcceptLossCommand::new),
                 new Verb("window", BackupWindowCommand::new),
                 new Verb("log", BackupLogCommand::new),

@@ -119,7 +119,8 @@ final class HelpLayout {
                                     new Group("Point-in-time recovery", "window log find archive"),
                                     new Group(
                                             "Schedules and retention",
-                                            "schedule prune hold release accept-loss")));
+                                            "schedule prune hold release accept-loss"
+                                                    + " choose-branch")));
 
     /// The commands that call `ClusterOption.required()`. picocli cannot tell, because all commands
     /// share one `-c` option.
@@ -154,6 +155,7 @@ final class HelpLayout {
                     "backup hold",
                     "backup release",
                     "backup accept-loss",
+                    "backup choose-branch",
                     "backup schedule pause",
                     "backup schedule resume",
                     "backup schedule run",

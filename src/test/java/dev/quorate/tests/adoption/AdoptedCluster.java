@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
@@ -41,9 +42,7 @@ public final class AdoptedCluster {
     /// Adopts the cluster through its first member only, and makes the archiver flush every second.
     public AdoptedCluster(Quorate quorate, ExternalEtcd etcd, Path directory, String... options)
             throws IOException {
-        this.quorate = quorate;
-        this.etcd = etcd;
-        this.directory = directory;
+        this(directory, quorate, etcd);
         var flags = new ArrayList<>(etcd.adoptFlags());
         flags.set(0, "--endpoints=" + etcd.urls().getFirst());
         quorate.succeed(adopt(flags, Files.createDirectories(directory.resolve("store")), options));
@@ -54,6 +53,55 @@ public final class AdoptedCluster {
         edit("flushEvery: 5s", "flushEvery: 1s");
         // A scheduled snapshot at the full hour would change the number of backups.
         edit("snapshots:\n", "snapshots:\n      enabled: false\n");
+    }
+
+    private AdoptedCluster(Path directory, Quorate quorate, ExternalEtcd etcd) {
+        this.quorate = quorate;
+        this.etcd = etcd;
+        this.directory = directory;
+    }
+
+    /// Copies the only member's data and the state directory to another machine, as a restore of a
+    /// virtual machine does. The daemon must be stopped.
+    AdoptedCluster cloneTo(Quorate machine, ExternalEtcd other) throws Exception {
+        etcd.member(1).stop();
+        other.member(1).stop();
+        Directories.delete(other.member(1).dataDirectory());
+        Directories.copy(etcd.member(1).dataDirectory(), other.member(1).dataDirectory());
+        assertThat(
+                        new ProcessBuilder(
+                                        "cp",
+                                        "-aT",
+                                        quorate.stateRoot().toString(),
+                                        machine.stateRoot().toString())
+                                .start()
+                                .waitFor())
+                .isZero();
+        var spec = machine.stateRoot().resolve("clusters/prod/cluster.yaml");
+        Files.writeString(
+                spec,
+                Files.readString(spec)
+                        .replace(etcd.member(1).clientUrl(), other.member(1).clientUrl()));
+        for (var cluster : List.of(etcd, other)) {
+            cluster.member(1).start();
+            cluster.awaitReady();
+        }
+        return new AdoptedCluster(directory, machine, other);
+    }
+
+    /// Waits until a lineage is restorable up to exactly this revision.
+    void awaitArchived(long revision) {
+        await(
+                "revision " + revision + " in the store",
+                this::window,
+                window ->
+                        window.path("items")
+                                .findValuesAsString("lastRevision")
+                                .contains(Long.toString(revision)));
+    }
+
+    List<String> conditions() {
+        return status("-o", "json").json().path("conditions").findValuesAsString("type");
     }
 
     static String[] adopt(List<String> flags, Path store, String... more) {

@@ -6,6 +6,8 @@ import dev.quorate.backup.archiver.ArchiverSetup;
 import dev.quorate.backup.archiver.WatchSources;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.status.ChainKeys;
@@ -52,6 +54,7 @@ public record ArchiverContext(
     }
 
     Archiver archiver(String spool, ArchiveSettings settings, InstantSource clock) {
+        var state = new StoredClusterState(spool.equals("spool") ? root : root.resolve(spool));
         return new Archiver(
                 new ArchiverSetup(
                         "uid",
@@ -60,16 +63,17 @@ public record ArchiverContext(
                         changes,
                         etcd,
                         sources,
-                        new TestBaseSnapshots(this),
+                        new TestBaseSnapshots(this, new OwnHistory(state, "store")),
                         backups(),
                         log(),
                         "store",
                         key,
                         new ChainKeys(new StoredClusterState(root), recipients),
-                        new StoredClusterState(spool.equals("spool") ? root : root.resolve(spool)),
+                        state,
                         () -> {},
                         settings,
-                        clock));
+                        clock,
+                        WriterId.ofThisProcess()));
     }
 
     /// Returns a copy that reaches the members through another client.

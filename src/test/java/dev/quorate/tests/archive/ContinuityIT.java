@@ -236,11 +236,11 @@ class ContinuityIT {
         }
     }
 
-    /// etcd sends at most 2 MiB per message. A backlog therefore arrives in fragments, and a
-    /// revision can span two of them.
+    /// An oversized backlog arrives in fragments of 2 MiB, and a revision can span two of them.
     @Test
     void reassemblesRevisionSplitAcrossFragments() throws Exception {
-        try (var bench = ArchiveFixture.start(root, VERSION, 1)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var client = new GrpcWatchClient(bench.cluster.tls(), MEBIBYTE)) {
             try (var archiver = bench.archiver()) {
                 archiver.awaitState(State.STREAMING);
             }
@@ -248,7 +248,7 @@ class ContinuityIT {
                 putLarge(bench, "large/" + i, MEBIBYTE);
             }
             putManyInOneRevision(bench);
-            var recorder = new RecordingWatchClient(bench.changes);
+            var recorder = new RecordingWatchClient(client);
             var archiver =
                     bench.archiver(
                             bench.context().withWatchClient(recorder, bench::endpoints),
@@ -257,6 +257,14 @@ class ContinuityIT {
             archiver.awaitArchived(bench.revision());
 
             assertThat(recorder.splitRevisions()).isPositive();
+            assertThat(archiver.status().connections())
+                    .as("without fragments, then with them")
+                    .isEqualTo(2);
+            putLarge(bench, "small", 100);
+            archiver.awaitArchived(bench.revision());
+            await("a watch without fragments")
+                    .atMost(ArchiveFixture.DEADLINE)
+                    .until(() -> archiver.status().connections() == 3);
             bench.expectReplayMatchesCluster(bench.lineage);
             assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.backups.catalog().backups()).hasSize(1);
@@ -287,8 +295,9 @@ class ContinuityIT {
     void resumesAfterConnectionIsCutAtAnyPoint() throws Exception {
         try (var bench = ArchiveFixture.start(root, VERSION, 1);
                 var relay = CuttingRelay.to(bench.cluster.member(1).endpoint());
+                var client = new GrpcWatchClient(bench.cluster.tls(), MEBIBYTE);
                 var load = Load.prepare(bench)) {
-            var recorder = new RecordingWatchClient(bench.changes);
+            var recorder = new RecordingWatchClient(client);
             var archiver =
                     bench.archiver(
                             bench.context()

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.HashKvSample;
@@ -174,7 +176,9 @@ class HashKvVerificationIT {
                                                 entry.equals(chosen) ? marks : List.of())))
                         .toList(),
                 catalog.gaps(),
-                catalog.unusable());
+                catalog.unusable(),
+                List.of(),
+                false);
     }
 
     private static Segment copyWithSamples(Segment segment, List<HashKvSample> marks) {
@@ -194,6 +198,8 @@ class HashKvVerificationIT {
                 segment.bodyBytes(),
                 segment.contentSha256(),
                 segment.encryption(),
-                segment.signer());
+                segment.signer(),
+                new Segment.Keyspace(
+                        PublishedDigest.NONE, PublishedDigest.NONE, WriterId.ofThisProcess()));
     }
 }

@@ -106,6 +106,28 @@ public final class PodWrites implements AutoCloseable {
                 });
     }
 
+    /// Creates keys below a prefix, in transactions of [#OPERATIONS] puts.
+    public void create(String prefix, int count) throws Exception {
+        var _ =
+                load(
+                        count / OPERATIONS,
+                        OPERATIONS,
+                        (_, number) -> {
+                            var puts = new ArrayList<Op>();
+                            for (int key = number * OPERATIONS; puts.size() < OPERATIONS; key++) {
+                                puts.add(
+                                        Op.put(
+                                                bytes(
+                                                        prefix
+                                                                + "default/workload-7d9f8c6b5d."
+                                                                + key),
+                                                value(key),
+                                                PutOption.DEFAULT));
+                            }
+                            commit(puts);
+                        });
+    }
+
     /// Commits the puts in one transaction.
     public void commit(List<Op> puts) throws Exception {
         await(client.getKVClient().txn().Then(puts.toArray(Op[]::new)).commit());

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.Segment;
@@ -414,7 +416,9 @@ class PointInTimeIT {
                 segment.bodyBytes(),
                 segment.contentSha256(),
                 segment.encryption(),
-                segment.signer());
+                segment.signer(),
+                new Segment.Keyspace(
+                        PublishedDigest.NONE, PublishedDigest.NONE, WriterId.ofThisProcess()));
     }
 
     @Test

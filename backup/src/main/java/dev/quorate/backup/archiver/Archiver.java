@@ -13,9 +13,9 @@ import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
-import dev.quorate.backup.archiver.WatchOutcome.Unconfirmed;
+import dev.quorate.backup.history.ArchiverFindings;
+import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.segment.ActiveSegment;
-import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.RevisionCheck;
 import dev.quorate.backup.status.ArchiverStatus;
@@ -28,11 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -80,8 +83,15 @@ public final class Archiver {
     /// The members whose history has differed from the archive since it last advanced.
     private final Set<Endpoint> rolledBack = new HashSet<>();
 
-    /// The members whose data differs from the chain's base snapshot.
-    private Set<Endpoint> diverged = Set.of();
+    /// The stored states that have already ended a chain.
+    private final Set<RecordedState> contested = ConcurrentHashMap.newKeySet();
+
+    /// The member whose changes a snapshot has contradicted. It is watched only if no other is
+    /// healthy.
+    private Optional<Endpoint> distrusted = Optional.empty();
+
+    /// The audit of the chain, while its watch is open.
+    private volatile Optional<ChainAudit> audit = Optional.empty();
 
     /// The maximum lag in revisions, or 0 until it is determined. A busy cluster advances while a
     /// snapshot is uploaded, so another snapshot would not reduce the initial lag.
@@ -140,6 +150,7 @@ public final class Archiver {
                 start(threads, sampler::runForUsers);
                 start(threads, () -> leases.run(this::followed));
                 start(threads, cleaner::run);
+                start(threads, this::runAudits);
                 archive();
                 spool.awaitBelow(0, DRAIN_MAX);
             } finally {
@@ -165,6 +176,30 @@ public final class Archiver {
     /// Deletes the segments that were already redundant at the previous call.
     void cleanUp() throws IOException, InterruptedException {
         cleaner.cleanUp();
+    }
+
+    /// Compares the running chain with this manager's snapshots and with the store.
+    void audit() throws EtcdException, IOException, InterruptedException {
+        var running = audit.orElseThrow();
+        running.compareOwnSnapshots();
+        running.readStore();
+    }
+
+    private void runAudits() throws InterruptedException {
+        while (true) {
+            Deadline.pause(setup.settings().pollEvery());
+            var running = audit;
+            try {
+                if (running.isPresent()) {
+                    running.get().poll();
+                }
+            } catch (EtcdException
+                    | IOException
+                    | UncheckedIOException
+                    | OperatorException failed) {
+                LOG.atDebug().setCause(failed).log("cannot compare the archive with the store");
+            }
+        }
     }
 
     @FunctionalInterface
@@ -208,7 +243,8 @@ public final class Archiver {
         while (start.isPresent()) {
             var at = start.get();
             progress.startFrom(at.position().lineage(), at.position().revision(), at.inStore());
-            var ended = archive(at);
+            var end = archive(at);
+            var ended = end.outcome();
             if (ended instanceof Stopped) {
                 return;
             }
@@ -217,70 +253,136 @@ public final class Archiver {
                     .addKeyValue("revision", progress.receivedRevision())
                     .log("cannot continue the archive, starting a new chain: {}", ended);
             progress.state(State.SNAPSHOTTING);
-            start = retry(() -> resolver.after(ended));
+            start = retry(() -> resolver.after(ended, end.findings()));
         }
     }
 
+    /// The parts that live as long as one chain.
+    private record Chain(
+            ChainStart start,
+            ChainKey key,
+            ActiveSegment active,
+            WatchConsumer consumer,
+            MemberCheck check,
+            ChainAudit audit) {}
+
+    private record ChainEnd(WatchOutcome outcome, ArchiverFindings findings) {}
+
     /// Archives one chain until it cannot be continued.
-    private WatchOutcome archive(ChainStart start) throws IOException, InterruptedException {
+    private ChainEnd archive(ChainStart start) throws IOException, InterruptedException {
         rolledBack.clear();
         reconnecting = false;
-        diverged = start.diverged();
         behindMax = start.begins() ? 0 : setup.settings().catchUpRevisionsMax();
-        var encryption = setup.chains().of(start.position().lineage());
-        try (var active = ActiveSegment.open(spool.activeFile(), start.position(), encryption)) {
+        var lineage = start.position().lineage();
+        var encryption = setup.chains().of(lineage);
+        try (var active = ActiveSegment.open(spool.activeFile(), start.position(), encryption);
+                var digests = new ChainDigests()) {
+            var check = new MemberCheck(setup, start, active, digests);
+            var chainAudit = new ChainAudit(setup, progress, digests, lineage, contested);
             var consumer =
                     new WatchConsumer(
+                            setup,
                             active,
+                            digests,
                             spool,
-                            setup.gate(),
-                            setup.settings(),
                             progress,
                             leases,
-                            setup.key(),
-                            setup.clock(),
-                            this::stopping,
+                            () -> interruption(chainAudit, check),
                             start.earliest(),
                             listener);
-            while (true) {
-                WatchOutcome ended;
-                try {
-                    ended = followAny(active, consumer, start.beforeLast(), encryption.key());
-                } catch (OperatorException replaced) {
-                    // If another cluster has taken over the endpoints, the received changes cannot
-                    // be fetched again.
-                    consumer.flush();
-                    throw replaced;
-                }
-                consumer.flush();
-                if (!(ended instanceof SpoolFull)) {
-                    return ended;
-                }
-                progress.state(State.SPOOL_FULL);
-                while (!stopping()
-                        && !spool.awaitBelow(
-                                setup.settings().spoolBytesMax() / 2,
-                                setup.settings().retryDelay())) {
-                    progress.throwFailure();
-                }
+            var chain = new Chain(start, encryption.key(), active, consumer, check, chainAudit);
+            return finish(chain, followWhileSpoolHasRoom(chain));
+        }
+    }
+
+    private Optional<WatchOutcome> interruption(ChainAudit chainAudit, MemberCheck check) {
+        if (stopping()) {
+            return Optional.of(new Stopped());
+        }
+        if (progress.superseded()) {
+            return Optional.of(new WatchOutcome.Superseded());
+        }
+        var rollback = progress.rollback();
+        if (rollback.isPresent()) {
+            return Optional.of(new RolledBack(rollback.get()));
+        }
+        if (check.digestsDue()) {
+            return Optional.of(new WatchOutcome.Reopen());
+        }
+        return chainAudit.outcome();
+    }
+
+    private WatchOutcome followWhileSpoolHasRoom(Chain chain)
+            throws IOException, InterruptedException {
+        while (true) {
+            WatchOutcome ended;
+            try {
+                ended = followAny(chain);
+            } catch (OperatorException replaced) {
+                // If another cluster has taken over the endpoints, the received changes cannot be
+                // fetched again.
+                chain.consumer().flush();
+                throw replaced;
+            }
+            chain.consumer().flush();
+            if (!(ended instanceof SpoolFull)) {
+                return ended;
+            }
+            progress.state(State.SPOOL_FULL);
+            while (!stopping()
+                    && !spool.awaitBelow(
+                            setup.settings().spoolBytesMax() / 2, setup.settings().retryDelay())) {
+                progress.throwFailure();
             }
         }
     }
 
-    /// Watches one member after another, until the outcome is one that another member cannot fix.
-    private WatchOutcome followAny(
-            ActiveSegment active,
-            WatchConsumer consumer,
-            Optional<ChainHash> beforeFirst,
-            ChainKey key)
+    /// Collects what the next snapshot needs to know, before the chain's digests are gone.
+    private ChainEnd finish(Chain chain, WatchOutcome ended)
             throws IOException, InterruptedException {
+        var position = chain.check().position();
+        var followed = reconnecting ? Optional.of(position) : Optional.<RecordedState>empty();
+        var findings = ArchiverFindings.NONE;
+        if (ended instanceof RolledBack(_, var differing)) {
+            findings =
+                    new ArchiverFindings(
+                            followed, differing.isEmpty() ? List.of(position) : differing);
+        } else if (ended instanceof WatchOutcome.Contested(_, var differing)) {
+            contested.addAll(differing);
+            findings = new ArchiverFindings(followed, differing);
+        } else if (ended instanceof WatchOutcome.Mismatched) {
+            distrusted = progress.endpoint();
+        } else {
+            compareLastSnapshots(chain.audit());
+        }
+        return new ChainEnd(ended, findings);
+    }
+
+    private void compareLastSnapshots(ChainAudit chainAudit) throws InterruptedException {
+        try {
+            chainAudit.compareOwnSnapshots();
+            if (chainAudit.outcome().orElse(null) instanceof WatchOutcome.Mismatched mismatch) {
+                resolver.recordMismatch(mismatch);
+            }
+        } catch (IOException | OperatorException failed) {
+            LOG.atDebug()
+                    .setCause(failed)
+                    .log("cannot record the comparison of the last snapshots");
+        }
+    }
+
+    /// Watches one member after another, until the outcome is one that another member cannot fix.
+    private WatchOutcome followAny(Chain chain) throws IOException, InterruptedException {
+        var consumer = chain.consumer();
         while (!stopping()) {
             progress.state(State.CONNECTING);
             consumer.flushIfDue();
             var members = sources();
             for (var endpoint : members) {
-                var known = active.beforeLast().or(() -> beforeFirst);
-                var ended = follow(endpoint, active, consumer, known, key);
+                var ended = follow(endpoint, chain);
+                while (ended instanceof WatchOutcome.Reopen) {
+                    ended = follow(endpoint, chain);
+                }
                 if (!shouldRetry(ended, endpoint, members.size())) {
                     return ended;
                 }
@@ -317,12 +419,20 @@ public final class Archiver {
                 skips++;
                 yield skips < SKIPS_MAX;
             }
-            case RolledBack(var how) -> {
-                progress.problem("member %s: %s".formatted(endpoint, how));
+            case RolledBack rollback -> {
+                progress.problem("member %s: %s".formatted(endpoint, rollback.how()));
                 rolledBack.add(endpoint);
                 yield rolledBack.size() < Math.min(ROLLBACK_CONFIRMATIONS, members);
             }
-            case Stopped _, Compacted _, TooFarBehind _, Stalled _, Unconfirmed _, SpoolFull _ ->
+            case WatchOutcome.Reopen _ -> true;
+            case Stopped _,
+                    Compacted _,
+                    TooFarBehind _,
+                    Stalled _,
+                    WatchOutcome.Superseded _,
+                    WatchOutcome.Contested _,
+                    WatchOutcome.Mismatched _,
+                    SpoolFull _ ->
                     false;
         };
     }
@@ -331,7 +441,11 @@ public final class Archiver {
         try {
             var members = setup.sources().inOrder();
             if (!members.isEmpty()) {
-                return members;
+                return members.stream()
+                        .sorted(
+                                Comparator.comparing(
+                                        member -> distrusted.equals(Optional.of(member))))
+                        .toList();
             }
             progress.problem("no member is healthy");
         } catch (OperatorException none) {
@@ -341,13 +455,9 @@ public final class Archiver {
         return List.of();
     }
 
-    private WatchOutcome follow(
-            Endpoint endpoint,
-            ActiveSegment active,
-            WatchConsumer consumer,
-            Optional<ChainHash> beforeLast,
-            ChainKey key)
+    private WatchOutcome follow(Endpoint endpoint, Chain chain)
             throws IOException, InterruptedException {
+        var active = chain.active();
         var changes = setup.watchClient();
         var timeout = setup.settings().timeout();
         try {
@@ -374,39 +484,60 @@ public final class Archiver {
             if (compactedAtNext(endpoint, last, now.revision())) {
                 return new Compacted(last + 1);
             }
-            if (diverged.contains(endpoint)) {
-                return new RolledBack("its data differs from the newest snapshot");
-            }
-            if (reconnecting && beforeLast.isEmpty() && setup.sources().external()) {
-                return new Unconfirmed(last);
-            }
-            // A compaction at the last revision may have removed some of its events, so it cannot
-            // be compared.
-            var checks = beforeLast.isPresent() && changes.readable(endpoint, last - 1, timeout);
-            if (!checks && beforeLast.isPresent() && behind > 0 && setup.sources().external()) {
-                // Only a snapshot can still show whether the owner has replaced the history.
-                return new Compacted(last);
-            }
-            try (var stream = changes.watch(endpoint, checks ? last : last + 1, WATCH_TIMEOUT)) {
-                progress.connected(endpoint);
-                reconnecting = true;
-                var received = progress.receivedRevision();
-                var ended =
-                        consumer.follow(
-                                stream,
-                                checks
-                                        ? beforeLast.map(before ->
-                                                new RevisionCheck(before, active.position(), key))
-                                        : Optional.empty());
-                if (active.revision() > received) {
-                    skips = 0;
-                    rolledBack.clear();
-                }
-                return ended;
-            }
+            return watch(endpoint, chain);
         } catch (EtcdException unanswered) {
             return new Lost(String.valueOf(unanswered.getMessage()));
         }
+    }
+
+    /// Watches a member whose history continues the chain. The first connection compares all data.
+    /// Later ones compare only the events of the last revision, if those are available.
+    private WatchOutcome watch(Endpoint endpoint, Chain chain)
+            throws EtcdException, IOException, InterruptedException {
+        var active = chain.active();
+        long last = active.revision();
+        var lastEvents = lastEvents(endpoint, chain);
+        // The watch comes first, so that a compaction during the comparison leaves no gap.
+        try (var stream =
+                setup.watchClient()
+                        .watch(endpoint, lastEvents.isPresent() ? last : last + 1, WATCH_TIMEOUT)) {
+            if (chain.check().digestsDue()
+                    || (lastEvents.isEmpty() && setup.sources().external())) {
+                chain.consumer().cut();
+                var differing = chain.check().differences(endpoint);
+                if (!differing.isEmpty()) {
+                    return new RolledBack(
+                            "its data at revision %d differs from the backups"
+                                    .formatted(differing.getFirst().revision()),
+                            differing);
+                }
+            }
+            progress.connected(endpoint);
+            setup.own().watching(active.position().lineage(), endpoint);
+            reconnecting = true;
+            audit = Optional.of(chain.audit());
+            var ended = chain.consumer().follow(stream, lastEvents);
+            if (active.revision() > last) {
+                skips = 0;
+                rolledBack.clear();
+            }
+            return ended;
+        } finally {
+            audit = Optional.empty();
+        }
+    }
+
+    /// A compaction at the last revision may have removed some of its events.
+    private Optional<RevisionCheck> lastEvents(Endpoint endpoint, Chain chain)
+            throws EtcdException, InterruptedException {
+        var position = chain.active().position();
+        var beforeLast = chain.active().beforeLast().or(chain.start()::beforeLast);
+        if (beforeLast.isEmpty()
+                || !setup.watchClient()
+                        .readable(endpoint, position.revision() - 1, setup.settings().timeout())) {
+            return Optional.empty();
+        }
+        return Optional.of(new RevisionCheck(beforeLast.get(), position, chain.key()));
     }
 
     /// Detects a compaction at exactly the next revision. etcd accepts a watch from that revision,

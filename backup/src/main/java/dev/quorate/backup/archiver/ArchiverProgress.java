@@ -14,10 +14,12 @@ import dev.quorate.manager.etcd.WatchClient.AuthState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Holds the state that the archiver's threads share, and derives the [ArchiverStatus] from it.
@@ -61,6 +63,9 @@ final class ArchiverProgress {
 
     /// The last uploaded revision of each lineage.
     private final Map<LineageId, Long> published = new HashMap<>();
+
+    /// The names of the uploaded segments that may still be in the store.
+    private final Set<String> uploadedSegments = new HashSet<>();
 
     // Updated by the watch thread for every revision.
     private volatile long receivedRevision;
@@ -159,10 +164,19 @@ final class ArchiverProgress {
     synchronized void published(LocalSegment segment) {
         storeProblem = Optional.empty();
         uploads = uploads.and(segment);
+        uploadedSegments.add(segment.name().toString());
         published.merge(segment.lineage(), segment.last(), Math::max);
         if (lineage.equals(Optional.of(segment.lineage())) && pendingBase.isEmpty()) {
             archived(segment.last());
         }
+    }
+
+    synchronized Set<String> uploadedSegments() {
+        return Set.copyOf(uploadedSegments);
+    }
+
+    synchronized void forgetSegments(Set<String> deleted) {
+        uploadedSegments.removeAll(deleted);
     }
 
     private void archived(long revision) {
@@ -230,7 +244,6 @@ final class ArchiverProgress {
     synchronized void currentLineage(LineageId current) {
         if (!superseded && lineage.filter(followed -> !followed.equals(current)).isPresent()) {
             superseded = true;
-            forks++;
         }
     }
 
@@ -239,7 +252,7 @@ final class ArchiverProgress {
         return superseded;
     }
 
-    /// Records that a new lineage was started after a rollback.
+    /// Records that a new lineage was started after a rollback or a fork.
     synchronized void forked() {
         forks++;
     }

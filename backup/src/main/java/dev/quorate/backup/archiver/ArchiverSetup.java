@@ -3,6 +3,8 @@ package dev.quorate.backup.archiver;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
@@ -39,7 +41,12 @@ public record ArchiverSetup(
         StoredClusterState state,
         Gate gate,
         ArchiveSettings settings,
-        InstantSource clock) {
+        InstantSource clock,
+        WriterId writer) {
+
+    OwnHistory own() {
+        return new OwnHistory(state, storeIdentity);
+    }
 
     /// @throws OperatorException if the members belong to a different cluster than the archive
     void requireSameCluster(long clusterId, LineageId archived) {

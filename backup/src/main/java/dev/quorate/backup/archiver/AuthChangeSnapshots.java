@@ -14,7 +14,7 @@ final class AuthChangeSnapshots {
     /// One hour at one poll every 30 seconds.
     private static final int COOLDOWN_POLLS_MAX = 120;
 
-    private final BaseSnapshots bases;
+    private final Snapshots bases;
     private final SnapshotAuth newestSnapshot;
     private AuthState snapshotted = AuthState.UNKNOWN;
     private AuthState latest = AuthState.UNKNOWN;
@@ -30,7 +30,13 @@ final class AuthChangeSnapshots {
         AuthState read() throws IOException;
     }
 
-    AuthChangeSnapshots(BaseSnapshots bases, SnapshotAuth newestSnapshot) {
+    /// Takes a snapshot beside the running chain.
+    @FunctionalInterface
+    interface Snapshots {
+        void take(String reason) throws IOException, InterruptedException;
+    }
+
+    AuthChangeSnapshots(Snapshots bases, SnapshotAuth newestSnapshot) {
         this.bases = bases;
         this.newestSnapshot = newestSnapshot;
     }

@@ -1,12 +1,12 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.LogPosition;
-import dev.quorate.manager.etcd.Endpoint;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /// The point at which the archiver starts or resumes.
 ///
@@ -15,11 +15,13 @@ import java.util.Set;
 /// @param inStore the last revision in the store
 /// @param earliest a lower bound for the commit time of all later changes
 /// @param begins whether a new chain starts here
-/// @param diverged the members whose data differs from the base snapshot
+/// @param state what the base snapshot or the last segment records for the position
+/// @param later the other snapshots at or after the position, which the cluster must continue too
 record ChainStart(
         LogPosition position,
         Optional<ChainHash> beforeLast,
         long inStore,
         Instant earliest,
         boolean begins,
-        Set<Endpoint> diverged) {}
+        RecordedState state,
+        List<RecordedState> later) {}

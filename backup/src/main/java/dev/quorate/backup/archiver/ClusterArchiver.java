@@ -5,6 +5,8 @@ import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.ArchiverFindings;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ChainKeys;
@@ -83,7 +85,7 @@ public final class ClusterArchiver implements AutoCloseable {
                         changes,
                         cluster.etcd(),
                         new Members(cluster),
-                        reason -> base(cluster, repository, context, reason),
+                        (reason, findings) -> base(cluster, repository, context, reason, findings),
                         repository,
                         repository.log(key.verifyingKey()),
                         context.storeAddress().identity(),
@@ -92,7 +94,8 @@ public final class ClusterArchiver implements AutoCloseable {
                         cluster.state(),
                         context.gate(),
                         settings,
-                        context.clock());
+                        context.clock(),
+                        WriterId.ofThisProcess());
         return new ClusterArchiver(changes, new Archiver(setup, listener));
     }
 
@@ -111,7 +114,11 @@ public final class ClusterArchiver implements AutoCloseable {
     }
 
     private static BaseSnapshots.Base base(
-            Cluster cluster, BackupRepository repository, Context context, String reason)
+            Cluster cluster,
+            BackupRepository repository,
+            Context context,
+            String reason,
+            ArchiverFindings findings)
             throws IOException, InterruptedException {
         var what = "base snapshot for the archive of %s: %s".formatted(cluster.name(), reason);
         try (var lock = cluster.state().locks().takeYielding(Role.BACKUP, what, context.user())) {
@@ -122,7 +129,7 @@ public final class ClusterArchiver implements AutoCloseable {
                             context.toolVersion(),
                             context.clock(),
                             TransferListener.none());
-            var captured = capture.run(lock, context.storeAddress(), true);
+            var captured = capture.forArchiver(findings).run(lock, context.storeAddress());
             for (var warning : captured.warnings()) {
                 LOG.atWarn().addKeyValue("cluster", cluster.name()).log("{}: {}", what, warning);
             }

@@ -12,28 +12,31 @@ import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stalled;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
-import dev.quorate.backup.archiver.WatchOutcome.Unconfirmed;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.history.ArchiverFindings;
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.RecordedState;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.LogPosition;
 import dev.quorate.backup.log.segment.SegmentException;
-import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.stream.Stream;
 
 /// Determines where archiving resumes: after the segments in the store and the spool, or from a
 /// snapshot if they cannot be continued.
@@ -42,14 +45,14 @@ final class ResumePointResolver {
             "the recipients changed or the chain key is missing, and the cluster was compacted in"
                     + " the meantime";
 
+    private static final String AFTER_MISMATCH =
+            "the cluster was compacted while the archive started a new chain";
+
     private static final String NOT_ARCHIVED = "the cluster was compacted before archiving started";
 
     /// The time to wait for an unreadable newest segment. The failure may be temporary, and
     /// skipping the segment would report its changes as missing.
     private static final Duration UNREAD_MAX = Duration.ofMinutes(5);
-
-    /// HashKV takes seconds on a large database.
-    private static final Duration HASH_TIMEOUT = Duration.ofSeconds(60);
 
     private final ArchiverSetup setup;
     private final Spool spool;
@@ -102,32 +105,38 @@ final class ResumePointResolver {
         if (last.chain() != key.id()) {
             return restart(lineage, last.last(), ANOTHER_CHAIN);
         }
-        if (backups(lineage).isEmpty()) {
-            setup.bases().take("no usable snapshot exists");
+        if (setup.log().gaps().stream()
+                .anyMatch(
+                        gap -> gap.mismatch() && gap.overlaps(lineage, last.last(), last.last()))) {
+            return restart(lineage, last.last(), AFTER_MISMATCH);
         }
-        if (spooled.isPresent()) {
-            return new ChainStart(
-                    new LogPosition(lineage, last.last(), last.after()),
-                    recovery.beforeLast(last),
-                    inStore,
-                    last.notBefore(),
-                    false,
-                    Set.of());
+        var backups = backups(lineage);
+        if (backups.isEmpty() && !takeBase("no usable snapshot exists").lineage().equals(lineage)) {
+            return restart(lineage(), 0, "");
         }
-        var entry = newest.orElseThrow();
+        var later =
+                Stream.concat(
+                                backups.stream().map(Backup::manifest).map(RecordedState::of),
+                                setup.own().snapshots(lineage).stream())
+                        .filter(snapshot -> snapshot.revision() >= last.last())
+                        .distinct()
+                        .toList();
         return new ChainStart(
-                new LogPosition(lineage, entry.last(), entry.segment().after()),
-                beforeLast(entry),
+                new LogPosition(lineage, last.last(), last.after()),
+                spooled.isPresent() ? recovery.beforeLast(last) : beforeLast(newest.orElseThrow()),
                 inStore,
-                entry.segment().notBefore(),
+                last.notBefore(),
                 false,
-                Set.of());
+                RecordedState.of(last),
+                later);
     }
 
     private LineageId lineage() throws IOException {
-        return setup.repository()
-                .lineages(setup.key().verifyingKey())
-                .serving(setup.lineage(), setup.incarnation());
+        return setup.own()
+                .lineage(
+                        setup.repository().lineages(setup.key().verifyingKey()),
+                        setup.lineage(),
+                        setup.incarnation());
     }
 
     private Optional<ChainHash> beforeLast(LogCatalog.Entry entry) throws IOException {
@@ -142,11 +151,17 @@ final class ResumePointResolver {
     }
 
     /// Returns the start of a new chain after the previous one could not be continued.
-    ChainStart after(WatchOutcome ended) throws IOException, InterruptedException {
+    ChainStart after(WatchOutcome ended, ArchiverFindings findings)
+            throws IOException, InterruptedException {
         long last = progress.receivedRevision();
-        if (!progress.status().lineage().equals(Optional.of(lineage()))) {
-            // A snapshot or a failed attempt has opened a successor, which has no gap to record.
-            return restart(lineage(), 0, "");
+        if (ended instanceof WatchOutcome.Mismatched mismatch) {
+            recordMismatch(mismatch);
+        }
+        if (!progress.lineage().equals(Optional.of(lineage()))) {
+            // A snapshot or a failed attempt has moved to another lineage, which has no gap to
+            // record.
+            progress.forked();
+            return resume();
         }
         return switch (ended) {
             case Compacted(var compactRevision) ->
@@ -168,21 +183,56 @@ final class ResumePointResolver {
                             "the members' watches skipped revisions %d to %d"
                                     .formatted(expected, found - 1));
             case Stalled(var reason) -> restart(lineage(), last, reason);
-            case RolledBack _ -> restart(openSuccessor(lineage(), last), 0, "");
-            case Unconfirmed _ -> restart(lineage(), 0, "");
-            case Stopped _, Lost _, SpoolFull _ ->
+            case WatchOutcome.Mismatched _, WatchOutcome.Superseded _ ->
+                    restart(lineage(), last, AFTER_MISMATCH);
+            case RolledBack _, WatchOutcome.Contested _ ->
+                    startAtNewSnapshot(lineage(), last, AFTER_MISMATCH, findings);
+            case Stopped _, WatchOutcome.Reopen _, Lost _, SpoolFull _ ->
                     throw new IllegalStateException("the chain can still be continued: " + ended);
         };
     }
 
-    private LineageId openSuccessor(LineageId closed, long last)
-            throws IOException, InterruptedException {
-        setup.gate().passExclusive();
-        var next =
-                setup.repository()
-                        .openSuccessor(closed, last, setup.key(), setup.clock().instant());
-        progress.forked();
-        return next;
+    /// Records that the changes since the last matching snapshot may be wrong.
+    void recordMismatch(WatchOutcome.Mismatched mismatch) throws IOException, InterruptedException {
+        var lineage = progress.lineage().orElseThrow();
+        long lastMatch =
+                mismatch.lastMatch() > 0
+                        ? mismatch.lastMatch()
+                        : storedMatch(lineage, mismatch.firstDigest());
+        long first = Math.min(lastMatch + 1, mismatch.revision());
+        var gap =
+                Gap.ofMismatch(
+                        lineage,
+                        first,
+                        progress.receivedRevision(),
+                        mismatch.revision(),
+                        setup.clock().instant());
+        record(gap);
+        progress.gap(gap);
+        var listedAt = setup.clock().instant();
+        HistoryFindings.update(setup.own(), history(), listedAt, setup.clock());
+    }
+
+    /// Returns the last revision, up to a segment boundary, at which a snapshot matched the
+    /// archive.
+    private long storedMatch(LineageId lineage, long boundary) throws IOException {
+        var stored = history();
+        var chain =
+                stored.log()
+                        .leadingTo(
+                                stored.log().segments(lineage).stream()
+                                        .filter(entry ->
+                                                entry.first() == boundary + 1
+                                                        || entry.last() == boundary)
+                                        .toList());
+        boolean hasSnapshot = stored.backups().revisions(lineage).contains(boundary);
+        return chain.isEmpty() || hasSnapshot
+                ? boundary
+                : stored.evidence().lastMatchBefore(boundary + 1, chain);
+    }
+
+    private StoredHistory history() throws IOException {
+        return StoredHistory.read(setup.repository(), setup.log(), setup.key().verifyingKey());
     }
 
     /// Returns the auth state of the newest snapshot, or unknown if there is none.
@@ -218,16 +268,24 @@ final class ResumePointResolver {
             return startBeforeSnapshot(lineage, last, reason);
         }
         var newest = newest(lineage).filter(manifest -> manifest.revision() > last);
-        var diverged = new HashSet<Endpoint>();
-        var relation = newest.isPresent() ? relation(newest.get(), diverged) : Relation.UNKNOWN;
-        if (relation == Relation.ROLLED_BACK) {
-            return restart(openSuccessor(lineage, newest.orElseThrow().revision()), 0, "");
+        if (newest.isPresent() && canFollow(newest.get())) {
+            lastBaseRevision = 0;
+            return startAfterGap(Base.of(newest.get()), last, newest, reason);
         }
-        var base =
-                relation == Relation.CONTINUED
-                        ? Base.of(newest.orElseThrow())
-                        : setup.bases().take("starting a new chain");
-        lastBaseRevision = relation == Relation.CONTINUED ? 0 : base.revision();
+        return startAtNewSnapshot(lineage, last, reason, ArchiverFindings.NONE);
+    }
+
+    /// Takes a snapshot, which also decides whether the cluster still continues the lineage.
+    private ChainStart startAtNewSnapshot(
+            LineageId lineage, long last, String reason, ArchiverFindings findings)
+            throws IOException, InterruptedException {
+        spool.releaseWithheld();
+        var newest = newest(lineage).filter(manifest -> manifest.revision() > last);
+        if (!findings.equals(ArchiverFindings.NONE)) {
+            setup.gate().passExclusive();
+        }
+        var base = setup.bases().take("starting a new chain", findings);
+        lastBaseRevision = base.revision();
         if (!base.lineage().equals(lineage)) {
             setup.requireSameCluster(
                     Long.parseUnsignedLong(base.lineage().clusterId(), 16), lineage);
@@ -236,10 +294,18 @@ final class ResumePointResolver {
                         "the snapshot belongs to lineage %s, but the archive to %s"
                                 .formatted(base.lineage(), lineage));
             }
-            // The snapshot revealed a different history and opened a new lineage, which has no gap.
             progress.forked();
-            return startAt(base, Set.of());
+            // The snapshot has opened a lineage, or has returned to one whose chain can be
+            // continued.
+            return setup.log().newest(base.lineage()).isPresent() ? resume() : startAt(base);
         }
+        return startAfterGap(base, last, newest, reason);
+    }
+
+    /// @param newest the newest snapshot after `last` that existed before this chain
+    private ChainStart startAfterGap(Base base, long last, Optional<Manifest> newest, String reason)
+            throws IOException, InterruptedException {
+        var lineage = base.lineage();
         // A snapshot in between does not cover all missing revisions.
         long archived = last > 0 ? last : recovery.lastWithheldRevision(lineage);
         var pending = pendingSnapshot(lineage);
@@ -248,10 +314,10 @@ final class ResumePointResolver {
                         ? pending.get().kept()
                         : archived > 0 ? archived : newest.map(Manifest::revision).orElse(0L);
         recordGap(lineage, lastRestorable, base, reason.isEmpty() ? NOT_ARCHIVED : reason);
-        return startAt(base, relation == Relation.CONTINUED ? diverged : Set.of());
+        return startAt(base);
     }
 
-    private ChainStart startAt(Base base, Set<Endpoint> diverged) throws IOException {
+    private ChainStart startAt(Base base) throws IOException {
         pendingSnapshot.clear();
         progress.pendingBase(OptionalLong.empty());
         return new ChainStart(
@@ -261,7 +327,11 @@ final class ResumePointResolver {
                 base.revision(),
                 base.takenAt(),
                 true,
-                diverged);
+                RecordedState.ofSnapshot(
+                        base.lineage(),
+                        new BackupId(base.takenAt(), base.revision()),
+                        base.digest()),
+                List.of());
     }
 
     /// Starts the chain immediately and takes its base snapshot in the background. This is needed
@@ -278,7 +348,8 @@ final class ResumePointResolver {
                 last,
                 at,
                 true,
-                Set.of());
+                RecordedState.ofArchive(lineage, now, PublishedDigest.NONE),
+                List.of());
     }
 
     private Optional<PendingBaseSnapshot.Due> pendingSnapshot(LineageId lineage)
@@ -299,11 +370,14 @@ final class ResumePointResolver {
         throw new IOException("cannot get the current revision from any member");
     }
 
+    private Base takeBase(String reason) throws IOException, InterruptedException {
+        return setup.bases().take(reason, ArchiverFindings.NONE);
+    }
+
     /// Takes a snapshot beside a running chain. It ends the chain if it finds another history.
-    Base takeSnapshot(String reason) throws IOException, InterruptedException {
-        var base = setup.bases().take(reason);
+    void takeSnapshot(String reason) throws IOException, InterruptedException {
+        var _ = takeBase(reason);
         progress.currentLineage(lineage());
-        return base;
     }
 
     /// Records that the chain has reached the cluster's revision, so a later compaction has not
@@ -340,7 +414,7 @@ final class ResumePointResolver {
             var base =
                     taken.isPresent()
                             ? Base.of(taken.get())
-                            : setup.bases().take("the chain started without a snapshot");
+                            : takeBase("the chain started without a snapshot");
             if (base.lineage().equals(chain.lineage())) {
                 recordGap(chain.lineage(), chain.kept(), base, chain.reason());
                 progress.baseStored(chain.lineage(), chain.start());
@@ -370,76 +444,26 @@ final class ResumePointResolver {
         setup.log().record(gap, setup.key());
     }
 
-    /// The relation between the cluster's history and a snapshot.
-    private enum Relation {
-        /// The cluster continues the snapshot's history and still has all later revisions.
-        CONTINUED,
-        /// The cluster has a different history.
-        ROLLED_BACK,
-        /// The later revisions may be unavailable or may belong to a different history.
-        UNKNOWN
-    }
-
-    /// @param diverged receives the members whose history differs from the snapshot
-    private Relation relation(Manifest base, Set<Endpoint> diverged)
-            throws IOException, InterruptedException {
+    /// Returns whether a member still has the changes after a snapshot. The [MemberCheck] then
+    /// compares the member's data with the snapshot.
+    private boolean canFollow(Manifest base) throws IOException, InterruptedException {
+        if (!new DigestKey(setup.key()).canCompare(base.keyspace().digest())) {
+            return false;
+        }
         var timeout = setup.settings().timeout();
-        var members = setup.sources().inOrder();
-        var contradicted = false;
-        var confirmedOnlyBySource = false;
-        for (var endpoint : members) {
+        for (var endpoint : setup.sources().inOrder()) {
             try {
                 var store = setup.watchClient().revision(endpoint, timeout);
                 setup.requireSameCluster(store.clusterId(), base.lineage());
-                long now = store.revision();
-                if (now >= base.revision()) {
-                    if (now - base.revision() > setup.settings().catchUpRevisionsMax()
-                            || !setup.watchClient().readable(endpoint, base.revision(), timeout)) {
-                        return Relation.UNKNOWN;
-                    }
-                    var sample = setup.etcd().hash(endpoint, base.revision(), HASH_TIMEOUT);
-                    var relation = compare(base, sample);
-                    if (contradicted
-                            && relation == Relation.CONTINUED
-                            && sample.member().equals(base.source().member())) {
-                        // If another member disagrees, the source member cannot confirm its own
-                        // snapshot.
-                        confirmedOnlyBySource = true;
-                        continue;
-                    }
-                    if (relation != Relation.ROLLED_BACK) {
-                        return relation;
-                    }
-                    contradicted = true;
-                }
-                diverged.add(endpoint);
-                if (diverged.size() == Math.min(Archiver.ROLLBACK_CONFIRMATIONS, members.size())) {
-                    return Relation.ROLLED_BACK;
+                long behind = store.revision() - base.revision();
+                if (behind >= 0) {
+                    return behind <= setup.settings().catchUpRevisionsMax()
+                            && setup.watchClient().readable(endpoint, base.revision(), timeout);
                 }
             } catch (EtcdException unanswered) {
-                // Try the next member.
                 progress.problem(String.valueOf(unanswered.getMessage()));
             }
         }
-        if (!diverged.isEmpty() && !confirmedOnlyBySource) {
-            throw new IOException(
-                    "the history of one member differs from snapshot %s, and no other member is reachable"
-                            .formatted(base.id()));
-        }
-        return Relation.UNKNOWN;
-    }
-
-    /// Compares hashes, because a rolled-back cluster may have passed the snapshot's revision
-    /// again. Hashes are comparable only with equal compact revisions, and at the compact revision
-    /// itself a difference means nothing, because some members report another hash (etcd 3.5.5).
-    private static Relation compare(Manifest base, MemberHash sample) {
-        long compacted = Math.max(0, base.compactRevision());
-        if (Math.max(0, sample.compactRevision()) != compacted) {
-            return Relation.UNKNOWN;
-        }
-        if (Integer.toUnsignedLong(sample.hash()) == base.hashKv()) {
-            return Relation.CONTINUED;
-        }
-        return compacted == base.revision() ? Relation.UNKNOWN : Relation.ROLLED_BACK;
+        return false;
     }
 }

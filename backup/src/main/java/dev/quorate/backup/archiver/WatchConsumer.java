@@ -10,9 +10,8 @@ import dev.quorate.backup.archiver.WatchOutcome.RolledBack;
 import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stalled;
-import dev.quorate.backup.archiver.WatchOutcome.Stopped;
-import dev.quorate.backup.archiver.WatchOutcome.Unconfirmed;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ActiveSegment.FooterData;
 import dev.quorate.backup.log.segment.LocalSegment;
@@ -31,7 +30,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /// Appends watch events to the active segment as complete, contiguous revisions, and finalizes
 /// segments when they are due.
@@ -73,7 +72,9 @@ final class WatchConsumer {
     private final LeaseTtlFetcher leases;
     private final SigningKey key;
     private final InstantSource clock;
-    private final BooleanSupplier stopping;
+    private final WriterId writer;
+    private final ChainDigests digests;
+    private final Supplier<Optional<WatchOutcome>> interruption;
     private final ChangeListener listener;
     private final LineageId lineage;
 
@@ -87,31 +88,31 @@ final class WatchConsumer {
     private final Backoff silenceMax = new Backoff(SILENCE_MIN, SILENCE_LIMIT);
     private Duration stalled = Duration.ZERO;
 
-    /// @param gate called before any deletion
+    /// @param interruption says why the watch must end, if it must
     /// @param earliest a lower bound for the commit time of all later changes
     WatchConsumer(
+            ArchiverSetup setup,
             ActiveSegment active,
+            ChainDigests digests,
             Spool spool,
-            Gate gate,
-            ArchiveSettings settings,
             ArchiverProgress progress,
             LeaseTtlFetcher leases,
-            SigningKey key,
-            InstantSource clock,
-            BooleanSupplier stopping,
+            Supplier<Optional<WatchOutcome>> interruption,
             Instant earliest,
             ChangeListener listener) {
         this.listener = listener;
         this.lineage = active.position().lineage();
         this.active = active;
+        this.digests = digests;
         this.spool = spool;
-        this.gate = gate;
-        this.settings = settings;
+        this.gate = setup.gate();
+        this.settings = setup.settings();
         this.progress = progress;
         this.leases = leases;
-        this.key = key;
-        this.clock = clock;
-        this.stopping = stopping;
+        this.key = setup.key();
+        this.writer = setup.writer();
+        this.clock = setup.clock();
+        this.interruption = interruption;
         this.earliest = earliest;
     }
 
@@ -136,21 +137,16 @@ final class WatchConsumer {
             return new Lost(String.valueOf(lost.getMessage()));
         } finally {
             active.abandon();
+            digests.abandonRevision();
         }
     }
 
     private Optional<WatchOutcome> step(WatchStream stream)
             throws EtcdException, IOException, InterruptedException {
         progress.throwFailure();
-        if (stopping.getAsBoolean()) {
-            return Optional.of(new Stopped());
-        }
-        if (progress.superseded()) {
-            return Optional.of(new Unconfirmed(active.revision()));
-        }
-        var rollback = progress.rollback();
-        if (rollback.isPresent()) {
-            return Optional.of(new RolledBack(rollback.get()));
+        var interrupted = interruption.get();
+        if (interrupted.isPresent()) {
+            return interrupted;
         }
         var begun = clock.instant();
         long before = active.revision();
@@ -216,6 +212,7 @@ final class WatchConsumer {
         silenceMax.reset();
         return switch (message) {
             case Message.Changed(var changes, var fragment) -> take(changes, fragment);
+            case Message.Reopen _ -> Optional.of(new WatchOutcome.Reopen());
             case Message.Progress _ -> Optional.empty();
             case Message.Canceled(var compactRevision, var reason) ->
                     Optional.of(
@@ -246,6 +243,7 @@ final class WatchConsumer {
                 earliest = progress.changeTimes.before(change.revision()).orElse(earliest);
             }
             active.event(change.deletion(), change.keyValue());
+            digests.event(change);
             leases.observe(change.lease());
             listener.received(lineage, change, openEvents++, earliest);
         }
@@ -288,7 +286,13 @@ final class WatchConsumer {
             flushDue = Deadline.after(settings.flushEvery());
         }
         earliest = progress.changeTimes.before(active.openRevision()).orElse(earliest);
-        active.end(earliest.isAfter(now) ? now : earliest, now);
+        var notBefore = earliest.isAfter(now) ? now : earliest;
+        digests.endRevision(active.openRevision());
+        if (digests.loaded()) {
+            active.end(notBefore, now, digests.current().orElseThrow());
+        } else {
+            active.end(notBefore, now);
+        }
         progress.received(active.revision(), openEvents);
         if (active.bytes() >= settings.flushBytes()) {
             flush();
@@ -309,7 +313,8 @@ final class WatchConsumer {
             return;
         }
         leases.take(LEASE_WAIT).forEach(active::lease);
-        var footerData = new FooterData(progress.auth(), progress.takeSamples(active.revision()));
+        var footerData =
+                new FooterData(progress.auth(), progress.takeSamples(active.revision()), writer);
         var finished = active.finish(spool.of(active.position().lineage()), footerData, key);
         spool.add(finished);
         unmerged.add(finished);
@@ -317,6 +322,12 @@ final class WatchConsumer {
                 || active.finishedBytes() >= MERGED_BYTES_MAX) {
             merge();
         }
+    }
+
+    /// Finalizes and merges everything, so that no segment has both earlier and later changes.
+    void cut() throws IOException, InterruptedException {
+        flush();
+        merge();
     }
 
     private void merge() throws IOException {

@@ -1,5 +1,9 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.backup.history.RecordedState;
+
+import java.util.List;
+
 /// The reason why the archiver stopped consuming a watch.
 sealed interface WatchOutcome {
     /// A stop was requested.
@@ -21,11 +25,46 @@ sealed interface WatchOutcome {
     record Skipped(long expected, long found) implements WatchOutcome {}
 
     /// The cluster's history differs from the archive.
-    record RolledBack(String how) implements WatchOutcome {}
+    ///
+    /// @param differing the states that a member differs from; empty for the end of the chain
+    record RolledBack(String how, List<RecordedState> differing) implements WatchOutcome {
+        RolledBack(String how) {
+            this(how, List.of());
+        }
 
-    /// The connection was lost before anything was archived, so no revision can show that the
-    /// cluster is still the one in the base snapshot. Or a snapshot has closed the chain's lineage.
-    record Unconfirmed(long revision) implements WatchOutcome {}
+        /// Keeps the digests out of the log.
+        @Override
+        public String toString() {
+            return how;
+        }
+    }
+
+    /// The watch is intact, but the store or the other members suggest another lineage.
+    ///
+    /// @param differing the stored states that differ from the chain
+    record Contested(String how, List<RecordedState> differing) implements WatchOutcome {
+        @Override
+        public String toString() {
+            return how;
+        }
+    }
+
+    /// One of this manager's snapshots differs from the chain.
+    ///
+    /// @param lastMatch the last revision at which a snapshot matched during this run, or 0
+    /// @param firstDigest the revision at which this run compared the chain with a member
+    record Mismatched(long revision, long lastMatch, long firstDigest) implements WatchOutcome {
+        @Override
+        public String toString() {
+            return "the archive differs from a snapshot at revision " + revision;
+        }
+    }
+
+    /// A snapshot has moved this manager to another lineage.
+    record Superseded() implements WatchOutcome {}
+
+    /// The watch must be opened again. Nothing has failed.
+    record Reopen() implements WatchOutcome {}
 
     /// The spool reached its size limit because uploads are not keeping up.
     record SpoolFull() implements WatchOutcome {}

@@ -3,7 +3,6 @@ package dev.quorate.backup.capture;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.capture.SnapshotCheck.PriorState;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
-import dev.quorate.backup.capture.SnapshotEnd.Continuity;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -12,21 +11,30 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.history.ArchiverFindings;
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.LineageResolver;
+import dev.quorate.backup.history.LineageResolver.Assignment;
+import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.RecordedState;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Escrow;
+import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
-import dev.quorate.backup.status.ArchiveEnd;
-import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ChainKeys;
@@ -42,6 +50,7 @@ import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.StateStore;
@@ -59,7 +68,10 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// Takes one backup, from selecting a member to uploading the manifest. If the process is killed,
 /// the backup is either complete or absent, and the next run cleans up.
@@ -74,6 +86,7 @@ public final class SnapshotBackup {
     private final InstantSource clock;
     private final TransferListener listener;
     private Optional<Installed> installed = Optional.empty();
+    private Optional<ArchiverFindings> archiverFindings = Optional.empty();
 
     public SnapshotBackup(
             Cluster cluster,
@@ -115,15 +128,15 @@ public final class SnapshotBackup {
         return this;
     }
 
+    /// Marks this as a base snapshot that the archiver has requested.
+    public SnapshotBackup forArchiver(ArchiverFindings findings) {
+        archiverFindings = Optional.of(findings);
+        return this;
+    }
+
     /// @param lock the lock of the role `BACKUP`
     /// @param store the store address, for the record of the latest backup
     public Result run(HeldLock lock, StoreAddress store) throws IOException, InterruptedException {
-        return run(lock, store, false);
-    }
-
-    /// @param forArchiver whether the archiver requested this snapshot
-    public Result run(HeldLock lock, StoreAddress store, boolean forArchiver)
-            throws IOException, InterruptedException {
         var begun = clock.instant();
         var signer = cluster.pki().signer();
         repository.requireOwner(cluster.record().uid(), signer.verifyingKey());
@@ -132,30 +145,20 @@ public final class SnapshotBackup {
 
         var view = cluster.observe(OBSERVE_DEADLINE);
         var record = cluster.record();
-        var candidates = SourceSelector.order(view, cluster.name());
+        var own = new OwnHistory(cluster.state(), store.identity());
+        var candidates = SourceSelector.forSnapshot(view, cluster.name(), own.watchedMember());
         var membership = view.membership().orElseThrow();
-        var lineage =
-                repository
-                        .lineages(signer.verifyingKey())
-                        .serving(
-                                LineageId.of(membership.clusterId(), record.incarnation()),
-                                record.incarnation());
-        var scratch = ScratchDirectory.at(cluster.state().scratch());
+        var known = priorState(own, view, signer);
+        var lineage = known.lineage();
         boolean streaming = ArchiverHeartbeat.follows(cluster.state(), lineage, clock.instant());
-        // Read this first, because the archive keeps advancing during the snapshot.
-        var newest = repository.log(signer.verifyingKey()).newest(lineage);
-        long archived =
-                Math.max(archivedFromHere(lineage), newest.map(LogCatalog.Entry::last).orElse(0L));
-        var end =
-                newest.isPresent()
-                        ? ArchiveEnd.of(
-                                repository.log(signer.verifyingKey()),
-                                newest.get(),
-                                ChainKeys.known(cluster.state()).apply(lineage),
-                                scratch.newFile())
-                        : Optional.<ArchiveEnd>empty();
+        var scratch = ScratchDirectory.at(cluster.state().scratch());
         scratch.requireSpace(databaseBytes(view) * 6 / 5);
-        var untrusted = claim(lock, record, membership, lineage, signer);
+        var untrusted = Optional.<Unreadable>empty();
+        if (known.minority()) {
+            openForMinority(lock, record, lineage, signer);
+        } else {
+            untrusted = claim(lock, record, membership, lineage, signer);
+        }
         var warnings = new ArrayList<String>();
         untrusted.ifPresent(object ->
                 warnings.add(
@@ -178,9 +181,7 @@ public final class SnapshotBackup {
             var download =
                     new SnapshotDownload(
                             cluster.name(), cluster.isExternal(), cluster.etcd(), clock, listener);
-            var hashCheck = new SnapshotHashCheck(cluster.etcd(), clock);
-            var known =
-                    new PriorState(earlier(lineage), archived, end, signer.verifyingKey(), view);
+
             var context =
                     new UploadContext(
                             record.uid(),
@@ -189,12 +190,8 @@ public final class SnapshotBackup {
                             recipients,
                             signer,
                             lock,
-                            Optional.of(archived).filter(_ -> streaming));
-            var last =
-                    SnapshotEnd.file(cluster.state())
-                            .readIfValid()
-                            .filter(before -> before.lineage().equals(lineage.text()));
-            if (installed.isPresent() && known.earlier().isEmpty()) {
+                            Optional.of(known.archived()).filter(_ -> streaming));
+            if (installed.isPresent() && known.earlier(lineage).isEmpty()) {
                 var version = candidates.getFirst().answered().orElseThrow().version();
                 return storeInstalled(version, context, store, begun, warnings);
             }
@@ -202,38 +199,21 @@ public final class SnapshotBackup {
                     download.to(
                             file,
                             candidates,
-                            snapshot -> {
-                                var check = new SnapshotCheck(download, snapshot, hashCheck, known);
-                                var continuity =
-                                        followsReplacement(forArchiver)
-                                                ? check.continuity(last)
-                                                : Continuity.CONFIRMED;
-                                if (continuity != Continuity.CONTRADICTED) {
-                                    return store(snapshot, check, context, continuity);
-                                }
-                                lock.check();
-                                var successor =
-                                        repository.openSuccessor(
-                                                lineage,
-                                                known.lastRevision(),
-                                                signer,
-                                                clock.instant());
-                                claim(lock, record, membership, successor, signer);
-                                var nothing =
-                                        new PriorState(
-                                                List.of(),
-                                                0,
-                                                Optional.empty(),
-                                                signer.verifyingKey(),
-                                                view);
-                                return store(
-                                        snapshot,
-                                        new SnapshotCheck(download, snapshot, hashCheck, nothing),
-                                        context.in(successor),
-                                        continuity);
-                            });
+                            snapshot -> store(snapshot, download, known, own, context));
             var manifest = stored.manifest();
-            var verification = recordVerification(manifest, stored.evidence(), signer);
+            var assignment = stored.check().assignment();
+            var verification = recordVerification(manifest, stored.check().evidence(), signer);
+            boolean moved = !manifest.lineage().equals(lineage);
+            if ((moved || known.minority())
+                    && !repository.lineages(signer.verifyingKey()).minority(manifest.lineage())) {
+                claim(lock, record, membership, manifest.lineage(), signer);
+            }
+            if (known.resolver().isPresent() && store.equals(cluster.backupStore())) {
+                updateFindings(own, assignment, signer.verifyingKey());
+            }
+            assignment
+                    .mismatch()
+                    .ifPresent(gap -> warnings.add(HistoryFindings.Mismatch.of(gap).text()));
             LatestBackup.write(
                     cluster.state(),
                     manifest,
@@ -243,7 +223,7 @@ public final class SnapshotBackup {
                     repository.location(manifest));
             warnings.addAll(download.warnings());
             recordHistory(manifest, file, signer.verifyingKey()).ifPresent(warnings::add);
-            if (stored.continuity() == Continuity.UNVERIFIED) {
+            if (cluster.isExternal() && !assignment.confirmed()) {
                 CurrentLineage.unverified(
                         cluster.state(),
                         known.lastRevision(),
@@ -257,15 +237,88 @@ public final class SnapshotBackup {
         }
     }
 
+    /// Reads the store before the snapshot, because the archive keeps advancing during it.
+    private PriorState priorState(OwnHistory own, ClusterView view, SigningKey signer)
+            throws IOException {
+        var trusted = signer.verifyingKey();
+        var incarnation = cluster.record().incarnation();
+        var membership = view.membership().orElseThrow();
+        var lineages = repository.lineages(trusted);
+        var lineage =
+                own.lineage(
+                        lineages, LineageId.of(membership.clusterId(), incarnation), incarnation);
+        boolean minority =
+                cluster.isExternal()
+                        && new MinorityCheck(repository.clusterManifest(trusted), lineages)
+                                .isMinority(membership, lineage, incarnation);
+        var findings = archiverFindings.orElse(ArchiverFindings.NONE);
+        boolean chainEnded = !findings.equals(ArchiverFindings.NONE);
+        var resolver = Optional.<LineageResolver>empty();
+        if (archiverFindings.isPresent()
+                || minority
+                || lineages.minority(lineage)
+                || !archiverFollows(lineage)) {
+            resolver =
+                    Optional.of(
+                            new LineageResolver(
+                                    repository,
+                                    signer,
+                                    ChainKeys.of(cluster),
+                                    own,
+                                    lineage,
+                                    findings));
+        }
+        long inStore =
+                repository.log(trusted).newest(lineage).map(LogCatalog.Entry::last).orElse(0L);
+        var lastEnd =
+                SnapshotEnd.file(cluster.state())
+                        .readIfValid()
+                        .filter(end -> end.lineage().equals(lineage.text()));
+        // The owner of an external cluster may restore it at any time.
+        boolean followsRollback = cluster.isExternal() || archiverFindings.isPresent();
+        var catalog = resolver.isPresent() ? resolver.get().catalog() : repository.catalog();
+        return new PriorState(
+                lineage,
+                catalog.backups(),
+                Math.max(own.archivedRevision(lineage), inStore),
+                resolver,
+                lastEnd,
+                minority,
+                followsRollback,
+                chainEnded,
+                trusted,
+                view);
+    }
+
+    /// Lets status report a fork or a mismatch without a daemon.
+    private void updateFindings(OwnHistory own, Assignment assignment, VerifyingKey trusted)
+            throws IOException {
+        boolean forked =
+                repository.lineages(trusted).manifests().stream()
+                        .anyMatch(lineage -> lineage.fork().isPresent());
+        if (forked || assignment.mismatch().isPresent()) {
+            var listedAt = clock.instant();
+            HistoryFindings.update(
+                    own,
+                    StoredHistory.read(repository, repository.log(trusted), trusted),
+                    listedAt,
+                    clock);
+        }
+    }
+
     /// Returns the message for the operator if the lineage changed.
     private Optional<String> recordHistory(Manifest manifest, Path file, VerifyingKey trusted)
             throws IOException {
         var state = cluster.state();
-        var replaced =
+        var previous =
                 CurrentLineage.read(state)
                         .map(before -> new LineageId(before.lineage()))
-                        .filter(before ->
-                                cluster.isExternal() && !before.equals(manifest.lineage()));
+                        .filter(before -> !before.equals(manifest.lineage()));
+        var branching =
+                previous.isPresent()
+                        ? describeBranching(previous.get(), manifest.lineage(), trusted)
+                        : Optional.<String>empty();
+        var replaced = previous.filter(_ -> cluster.isExternal());
         var end = Optional.<CurrentLineage.Point>empty();
         var restored = false;
         if (replaced.isPresent()) {
@@ -298,25 +351,50 @@ public final class SnapshotBackup {
                                 StateStore.Durability.DEFERRED);
             }
         }
+        if (branching.isPresent()) {
+            state.append(
+                    ClusterEvent.of(
+                            manifest.takenAt(),
+                            "lineage",
+                            branching.get(),
+                            ClusterReconciler.USER));
+        }
         return CurrentLineage.update(
-                state,
-                manifest.lineage(),
-                manifest.revision(),
-                end,
-                restored,
-                manifest.takenAt(),
-                ClusterReconciler.USER);
+                        state,
+                        manifest.lineage(),
+                        manifest.revision(),
+                        end,
+                        restored || branching.isPresent(),
+                        manifest.takenAt(),
+                        ClusterReconciler.USER)
+                .or(() -> branching);
     }
 
-    /// Returns whether a snapshot with a different history opens a new lineage instead of being
-    /// suspect. The owner of an external cluster may restore it at any time. A connected archiver
-    /// decides this itself, with the confirmation of a second member.
-    private boolean followsReplacement(boolean forArchiver) throws IOException {
-        return cluster.isExternal() && (forArchiver || !archiverIsStreaming());
+    /// Describes a change of the lineage that does not mean that the cluster has lost its history.
+    private Optional<String> describeBranching(LineageId from, LineageId to, VerifyingKey trusted)
+            throws IOException {
+        var lineages = repository.lineages(trusted);
+        if (lineages.minority(to)) {
+            return Optional.of(
+                    "a minority of the members serves data that does not continue the backups; it is backed up in lineage %s, which --latest does not use"
+                            .formatted(to));
+        }
+        if (lineages.minority(from) && lineages.ancestry(from).contains(to)) {
+            return Optional.of(
+                    "the original cluster is serving again; backups continue in lineage " + to);
+        }
+        if (lineages.forked(to)) {
+            return Optional.of(
+                    "another writer has stored different data for this cluster; backups from here"
+                            + " continue in lineage "
+                            + to);
+        }
+        return Optional.empty();
     }
 
-    private boolean archiverIsStreaming() throws IOException {
+    private boolean archiverFollows(LineageId lineage) throws IOException {
         return ArchiverHeartbeat.read(cluster.state())
+                .filter(heartbeat -> heartbeat.lineage().equals(lineage.text()))
                 .filter(heartbeat -> heartbeat.running(clock.instant()))
                 .filter(heartbeat ->
                         heartbeat.state().equals(ArchiverStatus.State.STREAMING.text()))
@@ -332,17 +410,92 @@ public final class SnapshotBackup {
             SigningKey signer,
             HeldLock lock,
             Optional<Long> archived) {
+        PublishedDigest digestOf(SnapshotReport report) {
+            return DigestKey.publish(
+                    report.revision(),
+                    OptionalLong.of(report.keyspaceDigest()),
+                    recipients.any(),
+                    signer);
+        }
+
         UploadContext in(LineageId other) {
             return new UploadContext(
                     clusterUid, other, clusterId, recipients, signer, lock, Optional.empty());
         }
     }
 
-    private record Stored(Manifest manifest, Optional<Sampled> evidence, Continuity continuity) {}
+    private record Stored(Manifest manifest, SnapshotCheck check) {}
 
+    /// Ends an upload whose check has found something that must be recorded first.
+    private static final class Reassigned extends RuntimeException {}
+
+    /// Uploads a snapshot while it is checked. Nearly every snapshot stays in its lineage, so the
+    /// upload does not wait for that decision, and starts again if it was wrong.
     private Stored store(
-            Downloaded snapshot, SnapshotCheck check, UploadContext context, Continuity continuity)
+            Downloaded snapshot,
+            SnapshotDownload download,
+            PriorState prior,
+            OwnHistory own,
+            UploadContext context)
             throws IOException, InterruptedException {
+        var result = new AtomicReference<SnapshotCheck>();
+        try {
+            var manifest =
+                    upload(
+                            snapshot,
+                            own,
+                            context,
+                            () -> {
+                                var check =
+                                        SnapshotCheck.of(
+                                                snapshot,
+                                                download,
+                                                new SnapshotHashCheck(cluster.etcd(), clock),
+                                                prior);
+                                result.set(check);
+                                if (!check.assignment().lineage().equals(prior.lineage())
+                                        || check.assignment().mismatch().isPresent()) {
+                                    throw new Reassigned();
+                                }
+                                return check.in(prior.lineage(), snapshot.takenAt(), prior);
+                            });
+            return new Stored(manifest, Objects.requireNonNull(result.get()));
+        } catch (Reassigned _) {
+            var check = Objects.requireNonNull(result.get());
+            context.lock().check();
+            var lineage =
+                    prior.resolver()
+                            .orElseThrow()
+                            .apply(
+                                    check.assignment(),
+                                    new BackupId(snapshot.takenAt(), snapshot.revision()),
+                                    context.digestOf(check.report()));
+            return new Stored(
+                    upload(
+                            snapshot,
+                            own,
+                            context.in(lineage),
+                            () -> check.in(lineage, snapshot.takenAt(), prior)),
+                    check);
+        }
+    }
+
+    private Manifest upload(
+            Downloaded snapshot,
+            OwnHistory own,
+            UploadContext context,
+            SnapshotUploader.Check check)
+            throws IOException, InterruptedException {
+        SnapshotUploader.Check recording =
+                () -> {
+                    var checked = check.run();
+                    var id = new BackupId(snapshot.takenAt(), snapshot.revision());
+                    own.add(
+                            RecordedState.ofSnapshot(
+                                    context.lineage(), id, context.digestOf(checked.report())),
+                            checked.disputed());
+                    return checked;
+                };
         var draft =
                 new Draft(
                         context.clusterUid(),
@@ -354,14 +507,12 @@ public final class SnapshotBackup {
                         toolVersion,
                         snapshot.takenAt(),
                         context.recipients(),
-                        check);
-        var manifest =
-                repository.publish(
-                        snapshot.file(),
-                        draft,
-                        context.signer(),
-                        new Context(context.lock()::check, clock, listener));
-        return new Stored(manifest, check.evidence(), continuity);
+                        recording);
+        return repository.publish(
+                snapshot.file(),
+                draft,
+                context.signer(),
+                new Context(context.lock()::check, clock, listener));
     }
 
     private Optional<VerificationRecord> recordVerification(
@@ -428,18 +579,38 @@ public final class SnapshotBackup {
         return new Result(manifest, verification, warnings, Optional.empty());
     }
 
-    /// Returns the locally recorded archive revision, which can be higher than the store shows.
-    private long archivedFromHere(LineageId lineage) throws IOException {
-        return ArchiveWatermark.read(cluster.state())
-                .filter(watermark -> watermark.lineage().equals(lineage.text()))
-                .map(ArchiveWatermark::revision)
-                .orElse(0L);
-    }
-
     private List<Backup> earlier(LineageId lineage) throws IOException {
         return repository.catalog().backups().stream()
                 .filter(backup -> backup.lineage().equals(lineage))
                 .toList();
+    }
+
+    /// Leaves the known members in `cluster.json`. A minority with a new cluster ID needs a lineage
+    /// now. With the old ID, the content of its snapshot decides.
+    private void openForMinority(
+            HeldLock lock, ClusterRecord record, LineageId lineage, SigningKey signer)
+            throws IOException, InterruptedException {
+        var trusted = signer.verifyingKey();
+        var real = repository.clusterManifest(trusted).orElseThrow().lineage();
+        if (!real.clusterId().equals(lineage.clusterId())) {
+            long last =
+                    StoredHistory.read(repository, repository.log(trusted), trusted)
+                            .states(real)
+                            .stream()
+                            .mapToLong(RecordedState::revision)
+                            .max()
+                            .orElse(1);
+            lock.check();
+            repository.openLineage(
+                    new LineageManifest(
+                            lineage,
+                            record.incarnation(),
+                            lineage.clusterId(),
+                            Optional.of(new LineageOrigin(cluster.name(), real, last)),
+                            clock.instant(),
+                            Optional.of(LineageManifest.Fork.MINORITY)),
+                    signer);
+        }
     }
 
     private Optional<Unreadable> claim(

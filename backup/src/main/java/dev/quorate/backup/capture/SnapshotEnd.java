@@ -1,5 +1,6 @@
 package dev.quorate.backup.capture;
 
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.EntryCursor;
@@ -14,8 +15,7 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /// Describes the end of the history in the last snapshot of an external cluster. The next snapshot
-/// is compared with it, because the stored snapshot may be encrypted, and compaction makes HashKV
-/// incomparable.
+/// is compared with it if a compaction has made the keyspace digests incomparable.
 ///
 /// @param raftIndex the index of the last applied Raft entry
 /// @param firstRevision the first revision for which `puts` is complete
@@ -29,13 +29,6 @@ record SnapshotEnd(
         List<Long> puts) {
     private static final int FORMAT = 1;
     private static final int PUTS_MAX = 1000;
-
-    /// How a snapshot relates to the earlier backups of its lineage.
-    enum Continuity {
-        CONFIRMED,
-        CONTRADICTED,
-        UNVERIFIED
-    }
 
     static SnapshotEnd of(LineageId lineage, SnapshotFile file) throws IOException {
         var state = file.state();
@@ -62,12 +55,12 @@ record SnapshotEnd(
 
     /// Compares a later snapshot with this one. Only an identical put at the last revision confirms
     /// it.
-    Continuity compare(SnapshotFile later) throws IOException {
+    Agreement compare(SnapshotFile later) throws IOException {
         // Each revision takes a Raft entry, and `snapshot restore` starts a new log. Before 3.5.3,
         // the stored index can be one entry ahead of the data.
         long written = later.revision() - revision;
         if (written > 0 && later.state().consistentIndex() - raftIndex < written - 1) {
-            return Continuity.CONTRADICTED;
+            return Agreement.DIFFERENT;
         }
         // Compaction removes puts, but never adds or changes one.
         var known = Set.copyOf(puts);
@@ -75,11 +68,11 @@ record SnapshotEnd(
         for (var entry = later.entriesFrom(firstRevision);
                 entry.next() && entry.main() <= revision; ) {
             if (!entry.tombstone() && !known.contains(checksum(entry))) {
-                return Continuity.CONTRADICTED;
+                return Agreement.DIFFERENT;
             }
             confirmed |= !entry.tombstone() && entry.main() == revision;
         }
-        return confirmed ? Continuity.CONFIRMED : Continuity.UNVERIFIED;
+        return confirmed ? Agreement.SAME : Agreement.UNKNOWN;
     }
 
     private static long checksum(EntryCursor put) throws IOException {

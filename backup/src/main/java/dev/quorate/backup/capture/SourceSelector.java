@@ -7,6 +7,7 @@ import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +34,24 @@ public final class SourceSelector {
                         .thenComparing(seen -> leader.equals(Optional.of(seen.member().id())))
                         .thenComparing(
                                 Comparator.comparingLong(SourceSelector::appliedIndex).reversed()));
+        return order;
+    }
+
+    /// Like [#order], but avoids the watched member if another follower is as good. A member with
+    /// wrong data would confirm its own changes.
+    ///
+    /// @param watched the address of the member that the archiver follows
+    static List<MemberView> forSnapshot(
+            ClusterView view, String cluster, Optional<String> watched) {
+        var order = new ArrayList<>(order(view, cluster));
+        if (order.size() > 1
+                && watched.equals(Optional.of(order.getFirst().endpoint().toString()))) {
+            var next = order.get(1);
+            if (!view.leader().equals(Optional.of(next))
+                    && !DataLossHeuristics.corrupt(view).contains(next.member().id())) {
+                Collections.swap(order, 0, 1);
+            }
+        }
         return order;
     }
 

@@ -20,11 +20,34 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
     /// format.
     public static final String PREVIOUS_STORE = "archived only to another backup store";
 
+    /// The start of the reason for revisions that are archived, but may be wrong. The text is part
+    /// of the repository format.
+    private static final String MISMATCH = "the archive differs from a snapshot";
+
     public Gap {
         if (first < 1 || last < first) {
             throw new IllegalArgumentException(
                     "invalid revision range %d to %d".formatted(first, last));
         }
+    }
+
+    /// Returns the record of archived revisions that a snapshot has contradicted.
+    ///
+    /// @param differing a revision at which the keyspace digests differ
+    public static Gap ofMismatch(
+            LineageId lineage, long first, long last, long differing, Instant now) {
+        return new Gap(
+                lineage, first, last, "%s at revision %d".formatted(MISMATCH, differing), now);
+    }
+
+    /// Returns whether the revisions are archived, but a snapshot has contradicted them.
+    public boolean mismatch() {
+        return reason.startsWith(MISMATCH);
+    }
+
+    /// Returns whether the gap has any of the revisions `from` to `to`, inclusive.
+    public boolean overlaps(LineageId of, long from, long to) {
+        return lineage.equals(of) && Math.max(first, from) <= Math.min(last, to);
     }
 
     /// Returns whether the gap is expected and needs no warning.

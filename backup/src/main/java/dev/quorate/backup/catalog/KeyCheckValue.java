@@ -15,22 +15,26 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.HexFormat;
 
 /// Tests an identity against a small encrypted value in the manifest before the snapshot is
-/// downloaded.
+/// downloaded. The value also holds the keyspace digest, for a machine without the signing key.
 public record KeyCheckValue(Manifest manifest, String cluster) {
-    public static Encryption create(AgeRecipients recipients, BackupId id) throws IOException {
+    public static Encryption create(AgeRecipients recipients, BackupId id, long keyspaceDigest)
+            throws IOException {
         var encrypted = new ByteArrayOutputStream();
         try (var out = recipients.encrypt(encrypted)) {
-            out.write(id.toString().getBytes(StandardCharsets.UTF_8));
+            out.write("%s\n%016x".formatted(id, keyspaceDigest).getBytes(StandardCharsets.UTF_8));
         }
         return new Encryption(
                 recipients.texts(), Base64.getEncoder().encodeToString(encrypted.toByteArray()));
     }
 
+    /// Decrypts the value, and returns the keyspace digest.
+    ///
     /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt the value,
     ///   [Failure#MISMATCH] if it is corrupt or belongs to another backup
-    public void require(AgeIdentities identities) {
+    public long decrypt(AgeIdentities identities) {
         if (!identities.any()) {
             throw ErrorCode.IDENTITY_NEEDED.error(
                     "cannot decrypt backup %s without an identity: it is encrypted for %s"
@@ -42,9 +46,11 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
         try {
             var encrypted = Base64.getDecoder().decode(encryption().keyCheck());
             var decrypted = identities.decrypt(new ByteArrayInputStream(encrypted)).readAllBytes();
-            if (!new String(decrypted, StandardCharsets.UTF_8).equals(manifest.id().toString())) {
+            var lines = new String(decrypted, StandardCharsets.UTF_8).lines().toList();
+            if (lines.size() != 2 || !lines.getFirst().equals(manifest.id().toString())) {
                 throw corrupt("it belongs to another backup");
             }
+            return HexFormat.fromHexDigitsToLong(lines.getLast());
         } catch (DecryptionException failure) {
             throw switch (failure.reason()) {
                 case WRONG_IDENTITY ->

@@ -2,12 +2,15 @@ package dev.quorate.backup.catalog;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
+import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.Versioned;
 import dev.quorate.manager.spec.value.Incarnations;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /// Records how a lineage started. It is written once, as `lineages/<lineage>.json`.
@@ -15,13 +18,50 @@ import java.util.Optional;
 /// @param token the incarnation, which is also the cluster token of a managed cluster
 /// @param clusterId etcd's cluster ID, 16 hexadecimal digits
 /// @param origin the parent lineage and fork revision; empty for a cluster that started empty
+/// @param fork present if the parent remains open for another writer or cluster
 @Versioned(format = 1, positive = "parent.forkRevision")
 public record LineageManifest(
         LineageId lineage,
         String token,
         String clusterId,
         @JsonProperty("parent") Optional<LineageOrigin> origin,
-        Instant openedAt) {
+        Instant openedAt,
+        Optional<Fork> fork) {
+    /// Creates the record of a lineage that replaces its parent, or has none.
+    public LineageManifest(
+            LineageId lineage,
+            String token,
+            String clusterId,
+            Optional<LineageOrigin> origin,
+            Instant openedAt) {
+        this(lineage, token, clusterId, origin, openedAt, Optional.empty());
+    }
+
+    /// Says which objects of the parent, after the fork revision, belong to this lineage's history.
+    ///
+    /// @param minority whether the lineage holds the unrelated data of a minority of the members
+    /// @param segments the last segments that belong to it, and with them all that lead there
+    public record Fork(boolean minority, List<SegmentEnd> segments, List<BackupId> backups) {
+        public static final Fork MINORITY = new Fork(true, List.of(), List.of());
+
+        public Fork {
+            segments = List.copyOf(segments);
+            backups = List.copyOf(backups);
+        }
+    }
+
+    /// The last revision of a segment, and the keyspace digest after it.
+    public record SegmentEnd(long revision, PublishedDigest digest) {}
+
+    /// Returns the lineage that this one has left after a rollback or a fork, but not a restore.
+    public Optional<LineageId> predecessor() {
+        if (fork.isPresent()) {
+            return origin.map(LineageOrigin::lineage);
+        }
+        return origin.map(LineageOrigin::lineage)
+                .filter(parent -> !first() && parent.clusterId().equals(lineage.clusterId()));
+    }
+
     /// Returns whether a creation, an adoption or a restore began this lineage.
     public boolean first() {
         return lineage.isOf(token);

@@ -21,15 +21,21 @@ import java.util.Optional;
 import java.util.UUID;
 
 /// Reads the lineage manifests of a repository and finds the current lineage. If a cluster keeps
-/// its ID but its history is rolled back, it continues in a new lineage, which closes the parent.
+/// its ID but its history is rolled back, it continues in a new lineage, which closes the parent. A
+/// fork starts a lineage too, but leaves the parent open.
 public final class Lineages {
     private static final int RANDOM_LENGTH = 8;
 
     private final List<LineageManifest> manifests;
+    private final List<BranchChoice> choices;
     private final List<Unreadable> untrusted;
 
-    private Lineages(List<LineageManifest> manifests, List<Unreadable> untrusted) {
+    private Lineages(
+            List<LineageManifest> manifests,
+            List<BranchChoice> choices,
+            List<Unreadable> untrusted) {
         this.manifests = manifests;
+        this.choices = choices;
         this.untrusted = untrusted;
     }
 
@@ -37,16 +43,20 @@ public final class Lineages {
     public static Lineages read(BackupStore store, RepositoryLayout layout, VerifyingKey trusted)
             throws IOException {
         var manifests = new ArrayList<LineageManifest>();
+        var choices = new ArrayList<BranchChoice>();
         var untrusted = UnusableObjects.ofDocuments();
         try (var objects = store.list(layout.lineages())) {
             for (var key : (Iterable<ObjectKey>) objects.map(StoredObject::key)::iterator) {
                 try {
-                    var manifest =
-                            SignedJson.readTrusted(store, key, trusted).as(LineageManifest.class);
-                    if (layout.lineage(manifest.lineage()).equals(key)) {
-                        manifests.add(manifest);
+                    var json = SignedJson.readTrusted(store, key, trusted);
+                    if (layout.isChoice(key)) {
+                        var choice = json.as(BranchChoice.class);
+                        requireName(layout.choice(choice), key);
+                        choices.add(choice);
                     } else {
-                        untrusted.add(new Unreadable(key, "stored under the wrong name"));
+                        var manifest = json.as(LineageManifest.class);
+                        requireName(layout.lineage(manifest.lineage()), key);
+                        manifests.add(manifest);
                     }
                 } catch (UnreadableException lost) {
                     untrusted.add(new Unreadable(key, "cannot be read: " + lost.getMessage()));
@@ -57,7 +67,14 @@ public final class Lineages {
                 }
             }
         }
-        return new Lineages(manifests, untrusted.list());
+        choices.sort(Comparator.comparingLong(BranchChoice::sequence));
+        return new Lineages(manifests, choices, untrusted.list());
+    }
+
+    private static void requireName(ObjectKey expected, ObjectKey found) throws DocumentException {
+        if (!expected.equals(found)) {
+            throw new DocumentException("stored under the wrong name");
+        }
     }
 
     /// Returns the untrusted or invalid objects among the lineage manifests.
@@ -77,17 +94,98 @@ public final class Lineages {
                 .findFirst();
     }
 
-    /// Returns the lineage that the cluster currently writes to.
-    ///
-    /// @param first the lineage in which the cluster was created or restored
+    /// Returns a lineage and its predecessors, back to the creation or the last restore of the
+    /// cluster.
+    public List<LineageId> ancestry(LineageId lineage) {
+        var ancestry = new ArrayList<LineageId>();
+        var next = Optional.of(lineage);
+        while (next.isPresent() && !ancestry.contains(next.get())) {
+            ancestry.add(next.get());
+            next = manifest(next.get()).flatMap(LineageManifest::predecessor);
+        }
+        return ancestry;
+    }
+
+    /// Returns whether only rollbacks and forks separate two lineages.
+    public boolean related(LineageId one, LineageId other) {
+        return ancestry(one).getLast().equals(ancestry(other).getLast());
+    }
+
+    /// Returns the lineages that have left this one.
+    public List<LineageManifest> successors(LineageId parent) {
+        return manifests.stream()
+                .filter(manifest -> manifest.predecessor().equals(Optional.of(parent)))
+                .toList();
+    }
+
+    /// Returns whether a rollback has replaced the lineage.
+    public boolean closed(LineageId lineage) {
+        return !afterRollbacks(lineage).equals(lineage);
+    }
+
+    /// Returns whether the lineage began with a fork.
+    public boolean forked(LineageId lineage) {
+        return manifest(lineage).flatMap(LineageManifest::fork).isPresent();
+    }
+
+    /// Returns whether the lineage holds the data of a minority, and no operator has chosen it.
+    public boolean minority(LineageId lineage) {
+        boolean chosen = lastChoice(lineage).isPresent() && !abandoned(lineage);
+        return !chosen
+                && manifest(lineage)
+                        .flatMap(LineageManifest::fork)
+                        .filter(LineageManifest.Fork::minority)
+                        .isPresent();
+    }
+
+    /// Returns whether an operator has chosen another branch. A rollback does not change that.
+    public boolean abandoned(LineageId lineage) {
+        return chosenInstead(lineage).isPresent();
+    }
+
+    private Optional<LineageId> chosenInstead(LineageId lineage) {
+        for (var ancestor : ancestry(lineage)) {
+            var choice = lastChoice(ancestor);
+            if (choice.isPresent() || forked(ancestor)) {
+                return choice.map(BranchChoice::chosen).filter(chosen -> !chosen.equals(ancestor));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<BranchChoice> lastChoice(LineageId lineage) {
+        return choices.reversed().stream()
+                .filter(choice ->
+                        choice.chosen().equals(lineage) || choice.abandoned().contains(lineage))
+                .findFirst();
+    }
+
+    /// Returns the sequence number for a new [BranchChoice].
+    public long nextChoice() {
+        return choices.isEmpty() ? 1 : choices.getLast().sequence() + 1;
+    }
+
+    /// Returns the lineage that has taken the place of another, through rollbacks and the
+    /// operator's choices. It has the same cluster ID.
     public LineageId current(LineageId first) {
+        var last = afterRollbacks(first);
+        return chosenInstead(last)
+                .filter(chosen -> chosen.clusterId().equals(first.clusterId()))
+                .filter(chosen -> related(chosen, first))
+                .map(this::afterRollbacks)
+                .orElse(last);
+    }
+
+    /// Follows the rollbacks from a lineage. Of several managers that record one, the first
+    /// decides.
+    public LineageId afterRollbacks(LineageId first) {
         var seen = new HashSet<LineageId>();
         var at = first;
         while (seen.add(at)) {
             var here = at;
             at =
-                    manifests.stream()
-                            .filter(manifest -> continues(manifest, here))
+                    successors(here).stream()
+                            .filter(manifest -> manifest.fork().isEmpty())
                             .min(
                                     Comparator.comparing(LineageManifest::openedAt)
                                             .thenComparing(LineageManifest::lineage))
@@ -111,12 +209,6 @@ public final class Lineages {
                         .max(Comparator.comparing(LineageManifest::token, Incarnations.ORDER))
                         .map(LineageManifest::lineage)
                         .orElse(first));
-    }
-
-    private static boolean continues(LineageManifest manifest, LineageId parent) {
-        return manifest.origin().map(origin -> origin.lineage().equals(parent)).orElse(false)
-                && manifest.lineage().text().startsWith(parent.clusterId())
-                && !manifest.first();
     }
 
     /// Returns a new lineage ID for a cluster that has the same ID but a different history.

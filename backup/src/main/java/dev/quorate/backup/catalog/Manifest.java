@@ -5,7 +5,9 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.Versioned;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -56,7 +58,8 @@ public record Manifest(
         String toolVersion,
         Instant takenAt,
         Instant verifiedAt,
-        List<String> suspicions) {
+        List<String> suspicions,
+        Keyspace keyspace) {
 
     public Manifest {
         suspicions = List.copyOf(suspicions);
@@ -84,14 +87,21 @@ public record Manifest(
         }
     }
 
+    /// Identifies the content of a snapshot.
+    ///
+    /// @param digest the keyspace digest at the snapshot's revision
+    /// @param disputed whether other members or the earlier backups contradict the snapshot, which
+    ///   then neither confirms nor refutes the archive
+    public record Keyspace(PublishedDigest digest, boolean disputed, WriterId writer) {}
+
     /// @param revision etcd's auth revision, which changes with users and roles
     public record Auth(boolean enabled, long revision) {}
 
     /// The encryption settings of a backup.
     ///
     /// @param recipients the age recipients, in spec order
-    /// @param keyCheck the backup ID encrypted for the same recipients, in base64; see
-    ///   [KeyCheckValue]
+    /// @param keyCheck the backup ID and the keyspace digest, encrypted for the same recipients, in
+    ///   base64; see [KeyCheckValue]
     public record Encryption(List<String> recipients, String keyCheck) {
         public Encryption {
             recipients = List.copyOf(recipients);

@@ -59,6 +59,15 @@ public record RepositoryLayout(String cluster) {
         return key("lineages/%s.json".formatted(lineage));
     }
 
+    public ObjectKey choice(BranchChoice choice) {
+        return key("lineages/choice-%06d.json".formatted(choice.sequence()));
+    }
+
+    /// Returns whether a key under [#lineages] is that of a [BranchChoice].
+    public boolean isChoice(ObjectKey key) {
+        return key.text().startsWith(lineages() + "choice-");
+    }
+
     public String lineages() {
         return cluster + "/lineages/";
     }
@@ -133,6 +142,16 @@ public record RepositoryLayout(String cluster) {
 
     public ObjectKey segment(LineageId lineage, SegmentName name) {
         return key("log/%s/%s".formatted(lineage, name));
+    }
+
+    public String matches() {
+        return cluster + "/matches/";
+    }
+
+    public ObjectKey match(ArchiveMatch match) {
+        return key(
+                "matches/%s/%020d-%s.json"
+                        .formatted(match.lineage(), match.revision(), match.writer()));
     }
 
     public String gaps() {

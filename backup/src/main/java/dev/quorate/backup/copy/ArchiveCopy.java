@@ -2,7 +2,9 @@ package dev.quorate.backup.copy;
 
 import com.google.common.io.ByteStreams;
 
+import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RepositoryLayout.SegmentLocation;
 import dev.quorate.backup.format.LineageId;
@@ -29,7 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Copies the segments and gap records of a repository. Segments are compared by name, so a run
+/// Copies the segments, gaps and matches of a repository. Segments are compared by name, so a run
 /// reads few footers however long the archive is.
 final class ArchiveCopy {
     private final CopyPass pass;
@@ -47,6 +49,7 @@ final class ArchiveCopy {
 
     private final Map<ObjectKey, Boolean> authentic = new HashMap<>();
     private @Nullable Segment previous;
+    private @Nullable Lineages lineages;
     private boolean unexplainedStart;
 
     ArchiveCopy(CopyPass pass, RepositoryCopy.Context context) {
@@ -79,6 +82,31 @@ final class ArchiveCopy {
                         segment(object, place.get());
                     }
                 });
+        pass.each(layout.matches(), object -> match(object.key()));
+    }
+
+    private void match(ObjectKey key) throws IOException, InterruptedException {
+        if (pass.has(key)) {
+            return;
+        }
+        var document = pass.read(key);
+        var match = document.as(ArchiveMatch.class);
+        CopyPass.requireName(layout.match(match).equals(key));
+        if (match.revision() >= targetPruned.getOrDefault(match.lineage(), 0L)) {
+            pass.write(key, document);
+        }
+    }
+
+    /// Returns whether two sides of a fork may both have written some of these revisions.
+    private boolean contested(SegmentLocation place) throws IOException {
+        if (lineages == null) {
+            lineages = Lineages.read(pass.target, layout, pass.trusted);
+        }
+        return lineages.successors(place.lineage()).stream()
+                .filter(next -> place.name().last() > next.origin().orElseThrow().revision())
+                .flatMap(next -> next.fork().stream())
+                .flatMap(fork -> fork.segments().stream())
+                .anyMatch(end -> place.name().first() <= end.revision());
     }
 
     /// Returns whether the target's archive extends to a revision, or retention has removed it.
@@ -129,7 +157,7 @@ final class ArchiveCopy {
                             key, inTarget(new SegmentLocation(place.lineage(), name)).isPresent());
                 }
                 if (authentic.getOrDefault(key, false)) {
-                    return true;
+                    return !contested(place);
                 }
             }
         }

@@ -3,6 +3,7 @@ package dev.quorate.backup.copy;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.LineageManifest;
@@ -204,8 +205,12 @@ public record RepositoryCopy(
             throws IOException, InterruptedException {
         if (!pass.has(key)) {
             var document = pass.read(key);
-            var lineage = document.as(LineageManifest.class).lineage();
-            CopyPass.requireName(pass.layout.lineage(lineage).equals(key));
+            var layout = pass.layout;
+            var expected =
+                    layout.isChoice(key)
+                            ? layout.choice(document.as(BranchChoice.class))
+                            : layout.lineage(document.as(LineageManifest.class).lineage());
+            CopyPass.requireName(expected.equals(key));
             pass.write(key, document);
         }
     }

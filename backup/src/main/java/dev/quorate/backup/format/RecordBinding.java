@@ -39,6 +39,10 @@ public final class RecordBinding {
                             scalar(Instant.class, Instant::toString, Instant::parse),
                             scalar(Duration.class, Duration::toMillis, RecordBinding::millis),
                             scalar(LineageId.class, LineageId::text, LineageId::new),
+                            scalar(
+                                    PublishedDigest.class,
+                                    PublishedDigest::toString,
+                                    PublishedDigest::parse),
                             scalar(BackupId.class, BackupId::toString, RecordBinding::backupId),
                             scalar(
                                     VerificationLevel.class,

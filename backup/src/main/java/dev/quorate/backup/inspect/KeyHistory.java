@@ -49,11 +49,7 @@ public record KeyHistory(
             throws IOException, InterruptedException {
         // After a change of keys, only a part of the history can be opened.
         var readable =
-                new LogCatalog(
-                        catalog.cluster(),
-                        catalog.segments().stream().filter(log::decryptable).toList(),
-                        catalog.gaps(),
-                        catalog.unusable());
+                catalog.withSegments(catalog.segments().stream().filter(log::decryptable).toList());
         for (var chapter : timeline.lineageHistories()) {
             var wanted = chapter.ranges().stream().filter(query::overlaps).toList();
             if (!wanted.isEmpty()) {

@@ -6,6 +6,7 @@ import com.google.common.io.ByteStreams;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -50,6 +51,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -133,7 +135,7 @@ public final class ChangeLog {
     public LogCatalog catalog() throws IOException {
         var entries = new ArrayList<Entry>();
         var unusable = new UnusableObjects<>(Unusable::key, Unusable::new);
-        var records = index.read(layout.log());
+        var records = index.read(layout.log(), layout.matches());
         try (var listed = listed(layout.log())) {
             ConcurrentReads.forEach(
                     listed,
@@ -153,9 +155,55 @@ public final class ChangeLog {
                         }
                     });
         }
+        var matches = matches(records, unusable::add);
         records.save();
         var gaps = gaps(unusable::add);
-        return new LogCatalog(layout.cluster(), entries, gaps, unusable.list());
+        return new LogCatalog(layout.cluster(), entries, gaps, unusable.list(), matches, false);
+    }
+
+    private List<ArchiveMatch> matches(RecordIndex.Pass records, Consumer<Unusable> unusable)
+            throws IOException {
+        var matches = new ArrayList<ArchiveMatch>();
+        try (var objects = store.list(layout.matches())) {
+            for (var object : (Iterable<StoredObject>) objects::iterator) {
+                try {
+                    matches.add(readMatch(object, records));
+                } catch (DocumentException | UnreadableException invalid) {
+                    unusable.accept(
+                            new Unusable(object.key(), "is invalid: " + invalid.getMessage()));
+                } catch (NoSuchFileException _) {
+                    // It was pruned after it was listed.
+                }
+            }
+        }
+        return matches;
+    }
+
+    private ArchiveMatch readMatch(StoredObject object, RecordIndex.Pass records)
+            throws IOException {
+        var copy = records.find(object);
+        if (copy.isPresent()) {
+            try {
+                return parseMatch(object, copy.get(), records);
+            } catch (DocumentException _) {
+                // The store decides.
+            }
+        }
+        return parseMatch(object, SmallObject.read(store, object.key()), records);
+    }
+
+    private ArchiveMatch parseMatch(StoredObject object, byte[] bytes, RecordIndex.Pass records)
+            throws DocumentException {
+        var json = SignedJson.read(bytes);
+        if (!json.signatureStatus().isSignedBy(trusted)) {
+            throw new DocumentException("it is not signed by the cluster's key");
+        }
+        var match = json.as(ArchiveMatch.class);
+        if (!layout.match(match).equals(object.key())) {
+            throw new DocumentException("it is stored under the wrong name");
+        }
+        records.keep(object, bytes);
+        return match;
     }
 
     /// A footer does not show whether the checksum in its name is right, so an authentic segment
@@ -168,6 +216,11 @@ public final class ChangeLog {
                                         && other.last() == entry.last())
                         .count()
                 >= COPIES_MAX;
+    }
+
+    /// Returns the trusted gap records.
+    public List<Gap> gaps() throws IOException {
+        return gaps(_ -> {});
     }
 
     private List<Gap> gaps(Consumer<Unusable> unusable) throws IOException {
@@ -279,6 +332,27 @@ public final class ChangeLog {
         }
     }
 
+    /// Downloads a segment and returns its keyspace digest after one of its revisions.
+    ///
+    /// @return empty if the segment has no digest, is unreadable, or no identity opens it
+    public OptionalLong digestAt(Entry entry, long revision, ScratchDirectory scratch)
+            throws IOException {
+        if (!decryptable(entry)) {
+            return OptionalLong.empty();
+        }
+        var file = scratch.newFile();
+        try (var cursor = fetcher.read(fetcher.fetch(entry, file))) {
+            while (cursor.nextRevision() && cursor.revision() <= revision) {
+                // The digest of a revision is available once the cursor has left it.
+            }
+            return cursor.digest();
+        } catch (SegmentException | NoSuchFileException _) {
+            return OptionalLong.empty();
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
     /// Downloads a segment and checks its frames, checksums, signature and name. If the body is
     /// readable, also checks every event and the hash chain.
     ///
@@ -380,6 +454,15 @@ public final class ChangeLog {
         }
     }
 
+    /// Records that a snapshot has matched the archive. This is idempotent.
+    public void record(ArchiveMatch match, SigningKey key)
+            throws IOException, InterruptedException {
+        store.put(
+                layout.match(match),
+                ObjectSource.of(SignedJson.write(match, key)),
+                PutCondition.IF_ABSENT);
+    }
+
     /// Records a gap. An existing record is replaced only if it is unreadable or untrusted.
     public void record(Gap gap, SigningKey key) throws IOException, InterruptedException {
         var name = SignedJson.write(gap, key);
@@ -398,10 +481,15 @@ public final class ChangeLog {
         }
     }
 
-    /// Records a gap created by retention and deletes the gap records that it makes redundant.
+    /// Records a gap created by retention and deletes the records that it makes redundant.
     public void recordRemoved(Gap gap, SigningKey key) throws IOException, InterruptedException {
         record(gap, key);
-        for (var older : gaps(_ -> {})) {
+        for (var match : matches(index.read(), _ -> {})) {
+            if (match.lineage().equals(gap.lineage()) && match.revision() < gap.last()) {
+                store.delete(layout.match(match));
+            }
+        }
+        for (var older : gaps()) {
             if (older.within(gap)) {
                 store.delete(layout.gap(older));
             }
@@ -423,13 +511,6 @@ public final class ChangeLog {
     /// corrupt ones. The caller closes the cursor.
     public LogCursor read(
             LogCatalog catalog, LineageId lineage, long after, ScratchDirectory scratch) {
-        return new LogCursor(
-                fetcher,
-                catalog,
-                catalog.segments().stream()
-                        .filter(entry -> entry.lineage().equals(lineage))
-                        .toList(),
-                after,
-                scratch);
+        return new LogCursor(fetcher, catalog, catalog.segments(lineage), after, scratch);
     }
 }

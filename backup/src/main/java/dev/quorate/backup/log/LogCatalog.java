@@ -1,6 +1,8 @@
 package dev.quorate.backup.log;
 
+import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.UnusableObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
@@ -31,8 +33,15 @@ import java.util.stream.LongStream;
 /// @param segments the usable segments, sorted by lineage and revision
 /// @param gaps the recorded gaps
 /// @param unusable corrupt, untrusted or misplaced objects; see [UnusableObjects]
+/// @param matches the snapshots that archivers have found equal to their changes
+/// @param mismatchAllowed whether the operator accepts changes that a snapshot has contradicted
 public record LogCatalog(
-        String cluster, List<Entry> segments, List<Gap> gaps, List<Unusable> unusable) {
+        String cluster,
+        List<Entry> segments,
+        List<Gap> gaps,
+        List<Unusable> unusable,
+        List<ArchiveMatch> matches,
+        boolean mismatchAllowed) {
     private static final Comparator<Entry> ORDER =
             Comparator.comparing(Entry::lineage)
                     .thenComparingLong(Entry::first)
@@ -46,6 +55,21 @@ public record LogCatalog(
                         .sorted(Comparator.comparing(Gap::lineage).thenComparingLong(Gap::first))
                         .toList();
         unusable = List.copyOf(unusable);
+        matches = List.copyOf(matches);
+    }
+
+    public LogCatalog withSegments(Collection<Entry> others) {
+        return new LogCatalog(
+                cluster, List.copyOf(others), gaps, unusable, matches, mismatchAllowed);
+    }
+
+    public LogCatalog withMismatchAllowed(boolean allowed) {
+        return new LogCatalog(cluster, segments, gaps, unusable, matches, allowed);
+    }
+
+    /// Returns the segments of a lineage, sorted by revision.
+    public List<Entry> segments(LineageId lineage) {
+        return segments.stream().filter(entry -> entry.lineage().equals(lineage)).toList();
     }
 
     /// A stored segment, as described by its footer.
@@ -101,11 +125,7 @@ public record LogCatalog(
 
     public LogCatalog without(Collection<Entry> some) {
         var gone = Set.copyOf(some);
-        return new LogCatalog(
-                cluster,
-                segments.stream().filter(other -> !gone.contains(other)).toList(),
-                gaps,
-                unusable);
+        return withSegments(segments.stream().filter(other -> !gone.contains(other)).toList());
     }
 
     /// Returns the last segment of the most recently written lineage. Within a lineage, segments
@@ -140,6 +160,14 @@ public record LogCatalog(
             return segments.getLast().last();
         }
 
+        /// Returns the segment that has one of the run's revisions.
+        public Entry segmentOf(long revision) {
+            return segments.reversed().stream()
+                    .filter(entry -> entry.first() <= revision)
+                    .findFirst()
+                    .orElseThrow();
+        }
+
         /// Returns whether this run starts no later than the next revision and ends at or after the
         /// given one.
         public boolean continues(long revision) {
@@ -156,6 +184,57 @@ public record LogCatalog(
         static Node after(Entry entry) {
             return new Node(entry.lineage(), entry.last(), entry.segment().after());
         }
+    }
+
+    /// Returns the segments of a lineage that no other segment continues.
+    public List<Entry> ends(LineageId lineage) {
+        var own = segments(lineage);
+        var continued = own.stream().map(Node::before).collect(Collectors.toSet());
+        return own.stream().filter(entry -> !continued.contains(Node.after(entry))).toList();
+    }
+
+    /// Returns some segments and all that their chains lead through, sorted by revision.
+    public List<Entry> leadingTo(Collection<Entry> ends) {
+        var wanted = ends.stream().map(Node::after).collect(Collectors.toCollection(HashSet::new));
+        var found = new ArrayList<Entry>();
+        for (var entry : segments.reversed()) {
+            if (wanted.contains(Node.after(entry))) {
+                wanted.add(Node.before(entry));
+                found.add(entry);
+            }
+        }
+        return found.reversed();
+    }
+
+    /// Returns the first recorded mismatch that has any of the revisions `from` to `to`, inclusive.
+    public Optional<Gap> mismatch(LineageId lineage, long from, long to) {
+        return gaps.stream()
+                .filter(gap -> gap.mismatch() && gap.overlaps(lineage, from, to))
+                .findFirst();
+    }
+
+    /// Returns the catalog without the segments that a mismatch touches, unless those are allowed.
+    public LogCatalog withoutMismatches() {
+        return withSegments(
+                segments.stream()
+                        .filter(entry ->
+                                mismatchAllowed
+                                        || mismatch(entry.lineage(), entry.first(), entry.last())
+                                                .isEmpty())
+                        .toList());
+    }
+
+    /// Returns the last revision to which a run may be replayed onto a snapshot. That is the
+    /// snapshot's own revision if the run does not continue it.
+    public long reach(Manifest base, Run run) {
+        if (!run.lineage().equals(base.lineage()) || !run.continues(base.revision())) {
+            return base.revision();
+        }
+        var mismatch = mismatch(base.lineage(), base.revision() + 1, run.last());
+        if (mismatch.isEmpty() || mismatchAllowed) {
+            return run.last();
+        }
+        return Math.max(base.revision(), mismatch.get().first() - 1);
     }
 
     /// Returns the maximal runs. At a branch, the segment that leads furthest is chosen, and the

@@ -1,5 +1,6 @@
 package dev.quorate.backup.log;
 
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Run;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -49,6 +51,11 @@ public final class LogCursor implements AutoCloseable {
     private @Nullable SegmentCursor segment;
     private boolean emitted;
 
+    /// The keyspace digest that the next segment must have at the current position.
+    private OptionalLong digest = OptionalLong.empty();
+
+    private boolean metOtherHistory;
+
     /// @param entries the segments of one lineage, sorted by revision
     LogCursor(
             SegmentFetcher fetcher,
@@ -61,6 +68,24 @@ public final class LogCursor implements AutoCloseable {
         this.ahead = new ArrayDeque<>(entries);
         this.position = after;
         this.file = scratch.newFile();
+    }
+
+    /// Skips the segments that do not continue the data with this keyspace digest. Call it before
+    /// the first revision is read.
+    public LogCursor continuing(OptionalLong baseDigest) {
+        digest = baseDigest;
+        return this;
+    }
+
+    /// Returns whether a segment was skipped because it continues different data.
+    public boolean metOtherHistory() {
+        return metOtherHistory;
+    }
+
+    /// Returns the keyspace digest after the revision, if it was recorded. Valid after its last
+    /// event.
+    public OptionalLong digest() {
+        return current().digest();
     }
 
     /// Advances to the next revision.
@@ -85,6 +110,10 @@ public final class LogCursor implements AutoCloseable {
         try {
             while (cursor.nextRevision()) {
                 if (cursor.revision() > position) {
+                    if (!emitted) {
+                        requireSameData(cursor.digest());
+                        chain = OptionalLong.of(Objects.requireNonNull(entry).segment().chain());
+                    }
                     position = cursor.revision();
                     emitted = true;
                     return true;
@@ -94,11 +123,13 @@ public final class LogCursor implements AutoCloseable {
                 }
                 if (cursor.revision() == position) {
                     requireContinued(cursor.position().hash());
+                    requireSameData(cursor.digest());
                     hash = Optional.of(cursor.position().hash());
                 }
             }
             leases.addAll(cursor.leases());
             samples.addAll(cursor.samples());
+            digest = cursor.digest();
             hash = Optional.of(cursor.position().hash());
             closeSegment();
         } catch (SegmentException broken) {
@@ -108,6 +139,15 @@ public final class LogCursor implements AutoCloseable {
             abandon(broken);
         }
         return false;
+    }
+
+    private void requireSameData(OptionalLong recorded) throws SegmentException {
+        if (Agreement.of(digest, recorded) == Agreement.DIFFERENT) {
+            metOtherHistory = true;
+            throw new SegmentException(
+                    SegmentException.Kind.OTHER_HISTORY,
+                    "its data at revision %d differs".formatted(position));
+        }
     }
 
     private void requireContinued(ChainHash reached) throws SegmentException {
@@ -133,7 +173,7 @@ public final class LogCursor implements AutoCloseable {
                     requireContinued(entry.segment().before());
                 }
                 segment = fetcher.read(fetcher.fetch(entry, file));
-                chain = OptionalLong.of(entry.segment().chain());
+
                 return true;
             } catch (SegmentException damaged) {
                 abandon(damaged);
@@ -248,6 +288,7 @@ public final class LogCursor implements AutoCloseable {
             }
             leases.addAll(segment.leases());
             samples.addAll(segment.samples());
+            digest = segment.digest();
             hash = Optional.of(segment.position().hash());
             position = Math.max(position, segment.revision());
             closeSegment();

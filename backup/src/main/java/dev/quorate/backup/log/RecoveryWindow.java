@@ -64,7 +64,7 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
                     join(
                             bases.stream()
                                     .filter(base -> base.lineage().equals(lineage))
-                                    .map(base -> reach(base.manifest(), runs))
+                                    .map(base -> reach(base.manifest(), runs, log))
                                     .sorted(Comparator.comparingLong(Range::first))
                                     .toList());
             ranges.addAll(joined);
@@ -82,23 +82,22 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
 
     /// Returns the range that one snapshot covers: from its compact revision to the end of the run
     /// that continues it.
-    private static Range reach(Manifest base, List<Run> runs) {
-        long first = Math.max(1, base.compactRevision());
-        var on =
-                runs.stream()
-                        .filter(run ->
-                                run.lineage().equals(base.lineage())
-                                        && run.continues(base.revision()))
-                        .max(Comparator.comparingLong(Run::last));
-        var bases = List.of(base.revision());
-        return on.isPresent() && on.get().last() > base.revision()
-                ? new Range(
-                        base.lineage(),
-                        first,
-                        on.get().last(),
-                        bases,
-                        on.get().segments().getLast().segment().notAfter())
-                : new Range(base.lineage(), first, base.revision(), bases, base.takenAt());
+    private static Range reach(Manifest base, List<Run> runs, LogCatalog log) {
+        long last = base.revision();
+        var until = base.takenAt();
+        for (var run : runs) {
+            long reach = log.reach(base, run);
+            if (reach > last) {
+                last = reach;
+                until = run.segmentOf(reach).segment().notAfter();
+            }
+        }
+        return new Range(
+                base.lineage(),
+                Math.max(1, base.compactRevision()),
+                last,
+                List.of(base.revision()),
+                until);
     }
 
     private static List<Range> join(List<Range> sorted) {

@@ -8,6 +8,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BackupCorruption;
+import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.CatalogReader;
@@ -26,7 +27,6 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
@@ -58,7 +58,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /// Reads and writes the backups of one cluster in a store. The store is the only source of truth.
 public final class BackupRepository {
@@ -170,6 +172,11 @@ public final class BackupRepository {
         return ownership.onlyMember(trusted);
     }
 
+    /// Returns `cluster.json`, or empty if it is unreadable or not signed by the trusted key.
+    public Optional<ClusterManifest> clusterManifest(VerifyingKey trusted) throws IOException {
+        return ownership.trustedManifest(trusted);
+    }
+
     /// Returns the spec YAML as of the last backup, or empty if there is no trusted `cluster.json`.
     public Optional<String> spec(VerifyingKey trusted) throws IOException {
         return ownership.spec(trusted);
@@ -219,31 +226,25 @@ public final class BackupRepository {
                 PutCondition.IF_ABSENT);
     }
 
-    /// Closes a lineage whose cluster kept its ID but has a different history, and returns its
-    /// successor. Of several concurrent callers, all get the same one.
+    /// Records an operator's choice between branches.
     ///
-    /// @param last the last known revision of the closed lineage
-    public LineageId openSuccessor(LineageId closed, long last, SigningKey key, Instant now)
+    /// @return false if another choice has taken the same sequence number
+    public boolean record(BranchChoice choice, SigningKey key)
             throws IOException, InterruptedException {
-        var token =
-                lineages(key.verifyingKey())
-                        .manifest(closed)
-                        .map(LineageManifest::token)
-                        .orElse(closed.text());
-        openLineage(
-                new LineageManifest(
-                        Lineages.successor(closed),
-                        token,
-                        closed.clusterId(),
-                        Optional.of(new LineageOrigin(cluster(), closed, Math.max(1, last))),
-                        now),
-                key);
-        var next = lineages(key.verifyingKey()).current(closed);
-        if (next.equals(closed)) {
-            throw new IOException(
-                    "the backup store does not yet list the successor of lineage " + closed);
+        return SmallObject.publish(store, layout.choice(choice), SignedJson.write(choice, key));
+    }
+
+    /// Passes the keys of all lineage records, and of one lineage's snapshots and segments.
+    public void forEachKey(LineageId lineage, Consumer<ObjectKey> visitor) throws IOException {
+        for (var folder :
+                List.of(
+                        layout.lineages(),
+                        layout.snapshots() + lineage + "/",
+                        layout.log(lineage))) {
+            try (var objects = store.list(folder)) {
+                objects.map(StoredObject::key).forEach(visitor);
+            }
         }
-        return next;
     }
 
     /// Reads the recorded lineages.
@@ -343,9 +344,18 @@ public final class BackupRepository {
     ///
     /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt it
     public void requireDecryptable(Manifest manifest) {
+        var _ = keyspaceDigest(manifest);
+    }
+
+    /// Returns the keyspace digest that a manifest records.
+    ///
+    /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt it
+    public OptionalLong keyspaceDigest(Manifest manifest) {
         if (manifest.encryption().isPresent()) {
-            new KeyCheckValue(manifest, layout.cluster()).require(identities);
+            return OptionalLong.of(
+                    new KeyCheckValue(manifest, layout.cluster()).decrypt(identities));
         }
+        return manifest.keyspace().digest().plainValue();
     }
 
     /// Returns whether the backup is unencrypted or one of the identities opens it.

@@ -58,18 +58,21 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
                                 : Optional.empty());
     }
 
-    Optional<MemberId> onlyMember(VerifyingKey trusted) throws IOException {
+    Optional<ClusterManifest> trustedManifest(VerifyingKey trusted) throws IOException {
         return readableManifest()
                 .filter(found -> found.signatureStatus().isSignedBy(trusted))
-                .map(found -> found.manifest().members())
+                .map(ClusterManifest.Found::manifest);
+    }
+
+    Optional<MemberId> onlyMember(VerifyingKey trusted) throws IOException {
+        return trustedManifest(trusted)
+                .map(ClusterManifest::members)
                 .filter(members -> members.size() == 1)
                 .map(members -> members.getFirst().id());
     }
 
     Optional<String> spec(VerifyingKey trusted) throws IOException {
-        return readableManifest()
-                .filter(found -> found.signatureStatus().isSignedBy(trusted))
-                .map(found -> found.manifest().spec());
+        return trustedManifest(trusted).map(ClusterManifest::spec);
     }
 
     Optional<Unreadable> untrustedClusterManifest(VerifyingKey trusted) throws IOException {

@@ -9,11 +9,13 @@ import dev.quorate.backup.catalog.Manifest.Source;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ReadBackCheck;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -30,6 +32,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Uploads a snapshot file, reads it back, and then uploads the manifest. If the process is killed
 /// before the last step, no backup exists.
@@ -78,7 +81,12 @@ public final class SnapshotUploader {
     /// The result of a successful check.
     ///
     /// @param report the verification report of the file, including its trailer
-    public record Checked(SnapshotReport report, List<String> suspicions) {
+    /// @param disputed see [Manifest.Keyspace]
+    public record Checked(SnapshotReport report, List<String> suspicions, boolean disputed) {
+        public Checked(SnapshotReport report, List<String> suspicions) {
+            this(report, suspicions, false);
+        }
+
         public Checked {
             suspicions = List.copyOf(suspicions);
         }
@@ -158,6 +166,12 @@ public final class SnapshotUploader {
     private Manifest manifest(Draft draft, Checked checked, ContentDigest stored, Instant now)
             throws IOException {
         var report = checked.report();
+        var digest =
+                DigestKey.publish(
+                        report.revision(),
+                        OptionalLong.of(report.keyspaceDigest()),
+                        draft.recipients().any(),
+                        key);
         return new Manifest(
                 layout.cluster(),
                 draft.clusterUid(),
@@ -173,13 +187,16 @@ public final class SnapshotUploader {
                 checked.raw(),
                 stored,
                 draft.recipients().any()
-                        ? Optional.of(KeyCheckValue.create(draft.recipients(), draft.id()))
+                        ? Optional.of(
+                                KeyCheckValue.create(
+                                        draft.recipients(), draft.id(), report.keyspaceDigest()))
                         : Optional.empty(),
                 new Auth(report.state().authEnabled(), report.state().authRevision()),
                 draft.toolVersion(),
                 draft.takenAt(),
                 now,
-                checked.suspicions());
+                checked.suspicions(),
+                new Manifest.Keyspace(digest, checked.disputed(), WriterId.ofThisProcess()));
     }
 
     private OperatorException alreadyExists(ObjectKey object) {

@@ -10,6 +10,10 @@ import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
@@ -17,6 +21,7 @@ import dev.quorate.backup.repository.BackupDeleter;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
+import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.verify.LogEventSource;
 import dev.quorate.certs.SigningKey;
@@ -112,8 +117,9 @@ public final class Pruner {
     /// @param cutoff the cutoff; backups and changes from this time on are retained for now
     private PrunePlan plan(Instant cutoff) throws IOException {
         var now = clock.instant();
-        var catalog = backups.catalog();
-        var segments = log.catalog();
+        var history = mainHistory();
+        var catalog = history.backups();
+        var segments = history.log();
         var own =
                 catalog.backups().stream()
                         .filter(backup -> backup.signatureStatus().isSignedBy(key.verifyingKey()))
@@ -129,7 +135,10 @@ public final class Pruner {
                         now);
         if (scratch.isPresent()) {
             backupPlan =
-                    new Thinning(own, segments.without(logPlan.removed()).runs())
+                    new Thinning(
+                                    own,
+                                    segments.without(logPlan.removed()).runs(),
+                                    history.evidence())
                             .apply(backupPlan, policy.thinnable(backupPlan, cutoff, now));
         }
         var plan =
@@ -145,6 +154,35 @@ public final class Pruner {
                         after(catalog, segments, own, backupPlan, logPlan));
         requireWindow(plan, now);
         return plan;
+    }
+
+    /// Returns the history that retention applies to. The objects of other branches stay, and never
+    /// take the place of the cluster's own.
+    ///
+    /// @throws OperatorException [ErrorCode#HISTORY_FORKED] until an operator has chosen a branch
+    private StoredHistory mainHistory() throws IOException {
+        var stored = StoredHistory.read(backups, log, key.verifyingKey());
+        var branches = Branches.of(stored);
+        var ownLineage = Optional.<LineageId>empty();
+        if (state.isPresent()) {
+            ownLineage =
+                    CurrentLineage.read(state.get()).map(last -> new LineageId(last.lineage()));
+        }
+        if (!branches.undecided().isEmpty()) {
+            throw forked("the backups have branches with different data, and none is chosen");
+        }
+        if (ownLineage.filter(stored.lineages()::abandoned).isPresent()) {
+            throw forked(
+                    "an operator has chosen another branch of the backups than this manager's");
+        }
+        return branches.main();
+    }
+
+    private OperatorException forked(String cause) {
+        return ErrorCode.HISTORY_FORKED.error(
+                "cannot prune: " + cause,
+                "Nothing was removed.",
+                "quorate backup window -c %s  # lists the branches".formatted(backups.cluster()));
     }
 
     private static RetentionCandidate candidate(Backup backup) {
@@ -268,7 +306,7 @@ public final class Pruner {
             return corrupt;
         }
         var directory = ScratchDirectory.at(scratch.orElseThrow());
-        var catalog = log.catalog();
+        var catalog = mainHistory().log();
         var runs = catalog.runs();
         var intact = new HashSet<LogCatalog.Entry>();
         var byBase = new HashMap<Manifest, List<Manifest>>();
@@ -295,6 +333,19 @@ public final class Pruner {
         }
         for (var group : byBase.entrySet()) {
             var base = group.getKey();
+            if (!backups.decryptable(base)) {
+                // Without an identity, the matching digests take the place of the replay.
+                before.pass();
+                var damage =
+                        backups.inspect(
+                                base,
+                                VerificationLevel.CHECKSUM,
+                                directory,
+                                TransferListener.none());
+                damage.ifPresent(found ->
+                        group.getValue().forEach(snapshot -> corrupt.put(snapshot, found.text())));
+                continue;
+            }
             var events = new LogEventSource(log, catalog, base.lineage(), directory);
             try (var replay = new ArchiveReplay(backups, base, events, directory)) {
                 corrupt.putAll(unmatched(replay, group.getValue(), before));

@@ -2,7 +2,9 @@ package dev.quorate.backup.retention;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.ArchiveEvidence;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
@@ -20,7 +22,7 @@ import java.util.Set;
 ///
 /// @param backups the catalog entries of the candidates
 /// @param runs the contiguous parts of the archive
-record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs) {
+record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs, ArchiveEvidence evidence) {
     static final String REDUNDANT = "restorable from an earlier snapshot and the archive";
 
     /// @param optional the retained backups that no rule but the window needs
@@ -86,11 +88,22 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs) {
                         .anyMatch(other -> !other.equals(recipients))) {
             return Optional.of("first snapshot after a change of encryption keys");
         }
-        // A prune has no identity, and only a replay shows that the archive has the same data.
-        if (recipients.isPresent()) {
-            return Optional.of("encrypted, so it cannot be compared with the archive");
+        if (!matched(base, snapshot)) {
+            return Optional.of("not confirmed to have the same data as the archive");
         }
         return Optional.empty();
+    }
+
+    /// Requires a match of this very snapshot. A wrong value leaves the digest once it is
+    /// overwritten, so a later match is not enough.
+    private boolean matched(Manifest base, Manifest snapshot) {
+        if (base.revision() == snapshot.revision()) {
+            return base.keyspace().digest().compare(snapshot.keyspace().digest()) == Agreement.SAME;
+        }
+        var between = segments(base, snapshot, runs).orElseThrow();
+        return evidence.compare(base, between) == Agreement.SAME
+                && evidence.compare(snapshot, between) == Agreement.SAME
+                && evidence.confirmedRevision(base, new Run(between)) >= snapshot.revision();
     }
 
     private static boolean confirmed(Backup backup) {

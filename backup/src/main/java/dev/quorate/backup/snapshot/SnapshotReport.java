@@ -21,6 +21,7 @@ import java.util.List;
 ///   3.6 and later, except that etcd also counts the entry left by a revision bump
 /// @param hashKv the HashKV at `revision` and `compactRevision`
 /// @param statusHash the hash that `snapshot status` shows
+/// @param keyspaceDigest the [dev.quorate.backup.snapshot.mvcc.KeyspaceDigest] at `revision`
 /// @param warnings inconsistencies that do not prevent etcd from starting
 public record SnapshotReport(
         long fileBytes,
@@ -37,6 +38,7 @@ public record SnapshotReport(
         long keys,
         int hashKv,
         int statusHash,
+        long keyspaceDigest,
         SnapshotState state,
         List<Corruption> warnings) {
 
@@ -57,6 +59,7 @@ public record SnapshotReport(
                 keys,
                 hashKv,
                 statusHash,
+                keyspaceDigest,
                 state,
                 warnings);
     }

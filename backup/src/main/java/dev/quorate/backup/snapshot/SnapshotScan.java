@@ -6,7 +6,6 @@ import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
-import dev.quorate.backup.snapshot.bolt.OffHeapBitSet;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.bolt.TreeCursor;
 import dev.quorate.backup.snapshot.mvcc.EntryCursor;
@@ -14,6 +13,7 @@ import dev.quorate.backup.snapshot.mvcc.HashKvReader;
 import dev.quorate.backup.snapshot.mvcc.HashKvSum;
 import dev.quorate.backup.snapshot.mvcc.HistoryCheck;
 import dev.quorate.backup.snapshot.mvcc.KeyIndex;
+import dev.quorate.backup.snapshot.mvcc.KeyspaceDigest;
 import dev.quorate.backup.snapshot.mvcc.RangeChecksum;
 
 import java.io.IOException;
@@ -35,10 +35,12 @@ final class SnapshotScan {
     private final RangeChecksum status = new RangeChecksum();
     private final RangeChecksum keyBucket = new RangeChecksum();
     private final List<Corruption> warnings = new ArrayList<>();
+    private final KeyspaceDigest.Terms terms = new KeyspaceDigest.Terms();
     private long lastMain;
     private long entries;
     private long totalEntries;
     private int hashKv;
+    private long keyspaceDigest;
 
     /// @param index must have `history` as its observer
     SnapshotScan(
@@ -75,30 +77,35 @@ final class SnapshotScan {
         hashKv = keyBucket.value();
     }
 
-    /// Recomputes HashKV if the history was compacted. The included entries are known only after
-    /// the first pass.
-    void sumCompacted(HashKvReader reader, Arena arena) throws IOException, InterruptedException {
-        long compactRevision = state.compactRevision();
-        // If every entry is the newest put of its key, as in a rebuilt file, all are included.
-        if (compactRevision <= 0 || index.live() == entries) {
+    /// Corrects the sums of the first pass, which could not know the entries that later ones
+    /// replace. It reads only the revision keys, because the first pass has already validated the
+    /// values.
+    void excludeReplaced(HashKvReader reader, Arena arena)
+            throws IOException, InterruptedException {
+        // In a rebuilt file, every entry is the newest put of its key.
+        if (index.live() == entries) {
             return;
         }
-        hashKv =
-                index.live() > 0
-                        ? sumOf(index.newestPuts(arena), arena)
-                        : reader.hashWithoutLiveKeys(revision(), compactRevision);
-    }
-
-    /// Reads only the revision keys, because the first pass has already validated the values.
-    private int sumOf(OffHeapBitSet kept, Arena arena)
-            throws SnapshotException, InterruptedException {
-        var sum = new HashKvSum(state.compactRevision(), kept::contains);
+        long compactRevision = state.compactRevision();
+        boolean compacted = compactRevision > 0;
+        var live = index.newestPuts(arena);
+        var sum = new HashKvSum(compactRevision, live::contains);
         var entry = EntryCursor.open(contents, arena);
         for (long i = 1; entry.nextRevisionKey(); i++) {
-            sum.add(entry);
+            if (compacted) {
+                sum.add(entry);
+            }
+            if (!live.contains(i)) {
+                keyspaceDigest -= terms.of(entry);
+            }
             allowInterrupt(i);
         }
-        return sum.value();
+        if (compacted) {
+            hashKv =
+                    index.live() > 0
+                            ? sum.value()
+                            : reader.hashWithoutLiveKeys(revision(), compactRevision);
+        }
     }
 
     SnapshotReport report(long fileBytes, BoltFile container, DatabaseDigest.Result digest) {
@@ -117,6 +124,7 @@ final class SnapshotScan {
                 index.readable(),
                 hashKv,
                 status.value(),
+                keyspaceDigest,
                 state,
                 List.copyOf(warnings));
     }
@@ -132,6 +140,7 @@ final class SnapshotScan {
             history.add(index.batchPosition(), entry);
             revisions.add(entry);
             index.record(entry);
+            keyspaceDigest += terms.of(entry);
             entries++;
             allowInterrupt(entries);
         }

@@ -69,7 +69,7 @@ final class SnapshotVerifier {
             try (var index = new KeyIndex(seed, history)) {
                 var pass = new SnapshotScan(bytes, contents, state, history, revisions, index);
                 pass.read(arena);
-                pass.sumCompacted(new HashKvReader(new FileHistory(contents), seed), arena);
+                pass.excludeReplaced(new HashKvReader(new FileHistory(contents), seed), arena);
                 return pass;
             }
         }

@@ -17,9 +17,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The last archived revision of a lineage, used to detect a rollback. A cluster that was rolled
-/// back while archiving was stopped may have passed this revision again, so only the content
-/// reveals the different history.
+/// The events of the last archived revision of a lineage. If the keyspace digests differ, equal
+/// events tell a wrong change in the archive from a rollback. They may also outlast a compaction.
 ///
 /// @param before the chain hash of the preceding revision
 public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {

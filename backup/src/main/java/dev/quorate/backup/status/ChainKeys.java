@@ -73,6 +73,12 @@ public final class ChainKeys {
         };
     }
 
+    /// Returns the key that a lineage's segments most likely have, without storing one.
+    public ChainKey likely(LineageId lineage) {
+        var stored = known(state).apply(lineage);
+        return stored.keyed() ? stored : newKey.apply(lineage);
+    }
+
     /// Returns the encryption settings for a lineage. A change of recipients creates a new key, so
     /// that a removed recipient does not know the key for later changes.
     public synchronized SegmentEncryption of(LineageId lineage) throws IOException {

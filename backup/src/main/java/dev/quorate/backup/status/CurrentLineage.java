@@ -58,7 +58,8 @@ public record CurrentLineage(
     /// changed.
     ///
     /// @param replaced the end of the previous lineage, if the cluster is external
-    /// @param restored whether the store shows that an in-place restore began this lineage
+    /// @param restored whether the store shows that an in-place restore or a fork began this
+    ///   lineage
     /// @return the message for the operator if the lineage changed
     public static Optional<String> update(
             StoredClusterState state,

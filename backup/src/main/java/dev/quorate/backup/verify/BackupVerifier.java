@@ -113,7 +113,11 @@ public final class BackupVerifier {
                                                         log.catalog(),
                                                         scratch,
                                                         repository.onlyMember(trusted))
-                                                .of(backup.manifest(), file));
+                                                .of(
+                                                        backup.manifest(),
+                                                        file,
+                                                        repository.keyspaceDigest(
+                                                                backup.manifest())));
                             }
                         });
         if (damage.isPresent()) {

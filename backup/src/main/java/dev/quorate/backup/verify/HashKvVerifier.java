@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /// Compares a snapshot plus its archived changes with the HashKV samples that members reported
@@ -38,7 +40,7 @@ final class HashKvVerifier {
     HashKvVerifier(
             ChangeLog log, LogCatalog catalog, ScratchDirectory scratch, Optional<MemberId> only) {
         this.log = log;
-        this.catalog = catalog;
+        this.catalog = catalog.withoutMismatches();
         this.scratch = scratch;
         this.only = only;
     }
@@ -58,13 +60,21 @@ final class HashKvVerifier {
     }
 
     /// @param file the snapshot file, which has passed the `structure` check
-    Answer of(Manifest manifest, Path file) throws IOException, InterruptedException {
+    /// @param digest its keyspace digest
+    Answer of(Manifest manifest, Path file, OptionalLong digest)
+            throws IOException, InterruptedException {
         var entry = nearest(manifest);
         if (entry.isEmpty()) {
             return new Answer.Unknown("the archive has no HashKV sample for this snapshot");
         }
         try {
-            return compare(manifest, file, samples(entry.get(), manifest));
+            // The samples of another branch say nothing about this snapshot.
+            var chain = catalog.withSegments(catalog.leadingTo(List.of(entry.get())));
+            if (!continues(chain, manifest, digest)) {
+                return new Answer.Unknown(
+                        "the archive continues different data than this snapshot's");
+            }
+            return compare(manifest, file, chain, samples(entry.get(), manifest));
         } catch (SegmentException | NoSuchFileException lost) {
             // The segment check reports the details.
             return new Answer.Unknown(
@@ -77,12 +87,24 @@ final class HashKvVerifier {
         }
     }
 
-    private Answer compare(Manifest manifest, Path file, List<HashKvSample> samples)
+    private boolean continues(LogCatalog chain, Manifest manifest, OptionalLong digest)
+            throws IOException {
+        for (var entry : chain.segments()) {
+            if (entry.first() - 1 <= manifest.revision() && manifest.revision() <= entry.last()) {
+                return Agreement.of(digest, log.digestAt(entry, manifest.revision(), scratch))
+                        != Agreement.DIFFERENT;
+            }
+        }
+        return true;
+    }
+
+    private Answer compare(
+            Manifest manifest, Path file, LogCatalog chain, List<HashKvSample> samples)
             throws IOException, InterruptedException {
         try (var base = SnapshotFile.open(file)) {
             var rebuild =
                     Rebuild.from(base)
-                            .events(new LogEventSource(log, catalog, manifest.lineage(), scratch))
+                            .events(new LogEventSource(log, chain, manifest.lineage(), scratch))
                             .upTo(samples.getFirst().revision());
             return compare(rebuild, samples, manifest.source().member());
         } catch (RebuildException hole) {

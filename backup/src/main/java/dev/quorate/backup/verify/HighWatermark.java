@@ -2,6 +2,7 @@ package dev.quorate.backup.verify;
 
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.StoredHistory;
 
 import java.util.Optional;
 
@@ -19,6 +20,22 @@ public record HighWatermark(
     /// Creates a watermark without a previous store.
     public HighWatermark(Optional<BackupId> backup, Optional<Archived> archived) {
         this(backup, archived, Optional.empty());
+    }
+
+    /// Drops the marks that the store has in another branch, because those are not missing.
+    public HighWatermark within(StoredHistory branch, StoredHistory all) {
+        return new HighWatermark(
+                backup.filter(id -> has(branch, id) || !has(all, id)),
+                archived.filter(mark -> has(branch, mark) || !has(all, mark)),
+                elsewhere);
+    }
+
+    private static boolean has(StoredHistory history, BackupId id) {
+        return history.backups().backups().stream().anyMatch(stored -> stored.id().equals(id));
+    }
+
+    private static boolean has(StoredHistory history, Archived mark) {
+        return history.log().lastRevision(mark.lineage()) >= mark.revision();
     }
 
     /// @param revision the last revision that passed the read-back check

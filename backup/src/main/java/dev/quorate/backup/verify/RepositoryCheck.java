@@ -9,6 +9,10 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -144,6 +148,10 @@ public final class RepositoryCheck {
         var completeness = new CompletenessCheck(catalog, segments, window, local, trusted);
         problems.addAll(completeness.problems());
         problems.addAll(ofRecords());
+        problems.addAll(
+                ofHistory(
+                        new StoredHistory(stored, segments, repository.lineages(trusted), trusted),
+                        window));
         return new VerificationReport(
                 verdicts,
                 entries.size(),
@@ -155,7 +163,7 @@ public final class RepositoryCheck {
                         + entries.stream().mapToLong(at -> at.segment().objectBytes()).sum(),
                 problems,
                 completeness.awaited(),
-                good(stored, verdicts));
+                good(stored, segments, verdicts));
     }
 
     /// Verifies a single backup.
@@ -179,7 +187,7 @@ public final class RepositoryCheck {
                 backup.manifest().stored().bytes(),
                 problems,
                 List.of(),
-                good(stored, verdicts));
+                good(stored, segments, verdicts));
     }
 
     /// Selects the backups to verify. Untrusted backups can claim any size and age, so they do not
@@ -367,6 +375,41 @@ public final class RepositoryCheck {
                 CompletenessCheck.place(wrong.lineage()), problem, window.lostIn(left, problem));
     }
 
+    /// Reports undecided forks, and the mismatches that no operator has accepted.
+    private List<RepositoryProblem> ofHistory(StoredHistory history, RecoveryWindow window)
+            throws IOException {
+        var problems = new ArrayList<RepositoryProblem>();
+        var accepted = new ArrayList<HistoryFindings.Mismatch>();
+        if (local.state().isPresent()) {
+            accepted.addAll(HistoryFindings.accepted(local.state().get()));
+        }
+        for (var gap : history.log().unintendedGaps()) {
+            var mismatch = HistoryFindings.Mismatch.of(gap);
+            if (gap.mismatch() && !accepted.contains(mismatch)) {
+                var revisions =
+                        new MissingRange(
+                                gap.lineage(), gap.first(), gap.last(), List.of(gap.reason()));
+                problems.add(
+                        new RepositoryProblem(
+                                CompletenessCheck.place(gap.lineage()),
+                                mismatch.text(),
+                                window.missingFrom(revisions)));
+            }
+        }
+        for (var branch :
+                Branches.of(history)
+                        .withUnrecorded(new UnrecordedForks(log, () -> scratch))
+                        .undecided()) {
+            problems.add(
+                    new RepositoryProblem(
+                            CompletenessCheck.place(branch.lineage()),
+                            "the backups have forked, and no branch is chosen; this one ends with "
+                                    + branch.description(),
+                            List.of()));
+        }
+        return problems;
+    }
+
     /// Reports untrusted cluster and lineage manifests, verification records and escrow objects.
     private List<RepositoryProblem> ofRecords() throws IOException {
         options.before().pass();
@@ -379,8 +422,13 @@ public final class RepositoryCheck {
         return untrusted.stream().map(RepositoryProblem::of).toList();
     }
 
-    private Optional<BackupId> good(Catalog stored, List<Verdict> verdicts) {
-        return stored.backups().stream()
+    /// Recommends only a backup that every eligible branch has, so never that of a clone.
+    private Optional<BackupId> good(Catalog stored, LogCatalog segments, List<Verdict> verdicts)
+            throws IOException {
+        return Branches.of(
+                        new StoredHistory(stored, segments, repository.lineages(trusted), trusted))
+                .commonBackups()
+                .stream()
                 .filter(backup -> backup.selectable(trusted))
                 .filter(backup ->
                         verdicts.stream()

@@ -10,8 +10,15 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.repository.BackupRepository;
@@ -60,7 +67,7 @@ class ArchiveInterruptionTest {
     private final ArrayDeque<WatchStream> watches = new ArrayDeque<>();
     private final ArrayDeque<Base> bases = new ArrayDeque<>();
     private WatchSources sources = () -> List.of(MEMBER);
-    private BaseSnapshots snapshots = _ -> bases.remove();
+    private BaseSnapshots snapshots = (_, _) -> bases.remove();
     private Duration skipped = Duration.ZERO;
     private long revision;
     private BackupStore store;
@@ -82,7 +89,7 @@ class ArchiveInterruptionTest {
                                 member(WatchClient.class),
                                 member(Etcd.class),
                                 () -> sources.inOrder(),
-                                reason -> snapshots.take(reason),
+                                (reason, findings) -> snapshots.take(reason, findings),
                                 BackupRepository.open(store, "test"),
                                 log,
                                 "store",
@@ -91,7 +98,8 @@ class ArchiveInterruptionTest {
                                 new StoredClusterState(root),
                                 () -> {},
                                 ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(50), 1 << 20),
-                                () -> Instant.now().plus(skipped)));
+                                () -> Instant.now().plus(skipped),
+                                new WriterId("0a0b0c0d", "ops1")));
     }
 
     @AfterEach
@@ -141,7 +149,7 @@ class ArchiveInterruptionTest {
     void waitingForAnotherBackupIsAProblemOnlyAfterALongTime() throws Exception {
         var problems = new ArrayList<String>();
         snapshots =
-                _ -> {
+                (_, _) -> {
                     problems.add(archiver.status().problem().orElse("none"));
                     if (problems.size() == 2) {
                         skipped = Archiver.LOCK_WAIT_MAX.plusSeconds(1);
@@ -160,8 +168,8 @@ class ArchiveInterruptionTest {
     @Test
     void startsChainBeforeSnapshotWhenCompactionOutrunsIt() throws Exception {
         revision = 100;
-        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
-        bases.add(new Base(LINEAGE, 120, 50, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
+        bases.add(new Base(LINEAGE, 120, 50, Instant.EPOCH, PublishedDigest.NONE));
         watches.add(watchOf(() -> Optional.of(new Message.Canceled(50, "compacted"))));
         watches.add(
                 watchOf(() -> {
@@ -179,12 +187,12 @@ class ArchiveInterruptionTest {
                 .isEqualTo(10);
 
         snapshots =
-                _ -> {
+                (_, _) -> {
                     throw busy();
                 };
         assertThatThrownBy(archiver::takePendingSnapshot).hasMessageContaining("locked");
         assertThat(archiver.status().problem()).isEmpty();
-        snapshots = _ -> bases.remove();
+        snapshots = (_, _) -> bases.remove();
         archiver.takePendingSnapshot();
         archiver.takePendingSnapshot();
 
@@ -200,18 +208,18 @@ class ArchiveInterruptionTest {
     void followsTheLineageThatItsPendingSnapshotOpens() throws Exception {
         var repository = BackupRepository.open(store, "test");
         revision = 100;
-        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
         watches.add(watchOf(() -> Optional.of(new Message.Canceled(50, "compacted"))));
         watches.add(
                 watchOf(() -> {
                     snapshots =
-                            _ ->
+                            (_, _) ->
                                     new Base(
-                                            repository.openSuccessor(
-                                                    LINEAGE, 10, key, Instant.EPOCH),
+                                            openSuccessor(repository),
                                             100,
                                             50,
-                                            Instant.EPOCH);
+                                            Instant.EPOCH,
+                                            PublishedDigest.NONE);
                     assertThatCode(archiver::takePendingSnapshot).doesNotThrowAnyException();
                     return Optional.empty();
                 }));
@@ -230,11 +238,30 @@ class ArchiveInterruptionTest {
         assertThat(log.catalog().gaps()).isEmpty();
     }
 
+    private LineageId openSuccessor(BackupRepository repository)
+            throws IOException, InterruptedException {
+        var successor = new LineageId(LINEAGE.clusterId() + "-bb");
+        repository.openLineage(
+                new LineageManifest(
+                        successor,
+                        "aa",
+                        LINEAGE.clusterId(),
+                        Optional.of(new LineageOrigin("test", LINEAGE, 10)),
+                        Instant.EPOCH),
+                key);
+        new OwnHistory(new StoredClusterState(root), "store")
+                .add(
+                        RecordedState.ofSnapshot(
+                                successor, new BackupId(Instant.EPOCH, 100), PublishedDigest.NONE),
+                        false);
+        return successor;
+    }
+
     @Test
     void takesSnapshotFirstWhenAnIdleChainIsCompacted() throws Exception {
         revision = 10;
-        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
-        bases.add(new Base(LINEAGE, 100, 50, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
+        bases.add(new Base(LINEAGE, 100, 50, Instant.EPOCH, PublishedDigest.NONE));
         watches.add(
                 watchOf(() -> {
                     revision = 100;
@@ -254,7 +281,7 @@ class ArchiveInterruptionTest {
     @Test
     void refetchesRevisionSkippedByOneWatch() throws Exception {
         revision = 13;
-        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
         watches.add(only(11, 13));
         watches.add(only(12, 13));
 
@@ -272,8 +299,8 @@ class ArchiveInterruptionTest {
     @Test
     void recordsGapAndTakesSnapshotWhenAllWatchesSkipRevision() throws Exception {
         revision = 13;
-        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
-        bases.add(new Base(LINEAGE, 13, 13, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
+        bases.add(new Base(LINEAGE, 13, 13, Instant.EPOCH, PublishedDigest.NONE));
         watches.add(only(11, 13));
         for (int again = 1; again < Archiver.SKIPS_MAX; again++) {
             watches.add(only(13));
@@ -315,7 +342,7 @@ class ArchiveInterruptionTest {
     @Test
     void finalizesLastChangesWhileNoMemberIsHealthy() throws Exception {
         revision = 11;
-        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
         var said = new ArrayDeque<Message>();
         said.add(changed(11));
         watches.add(

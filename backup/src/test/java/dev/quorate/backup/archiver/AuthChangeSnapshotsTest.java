@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,8 @@ class AuthChangeSnapshotsTest {
         if (storeAway) {
             throw new IOException("the store is unreachable");
         }
-        return new Base(new LineageId("00000000000000c1-aa"), 5, -1, Instant.EPOCH);
+        return new Base(
+                new LineageId("00000000000000c1-aa"), 5, -1, Instant.EPOCH, PublishedDigest.NONE);
     }
 
     @Test

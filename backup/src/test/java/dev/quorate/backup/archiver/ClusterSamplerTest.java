@@ -153,7 +153,7 @@ class ClusterSamplerTest {
                                                 ? new AuthState(true, 8)
                                                 : new StoreRevision(7, revision.incrementAndGet()));
         var taking = new CountDownLatch(1);
-        BaseSnapshots bases =
+        AuthChangeSnapshots.Snapshots bases =
                 _ -> {
                     taking.countDown();
                     new CountDownLatch(1).await();

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.ActiveSegment;
@@ -76,7 +78,8 @@ class LeftoverSegmentsTest {
             write(tail, revisions);
             return tail.finish(
                     spool.of(LINEAGE),
-                    new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()),
+                    new ActiveSegment.FooterData(
+                            AuthState.UNKNOWN, List.of(), new WriterId("0a0b0c0d", "ops1")),
                     KEY);
         }
     }
@@ -110,7 +113,13 @@ class LeftoverSegmentsTest {
                         neverCalled(WatchClient.class),
                         neverCalled(Etcd.class),
                         List::of,
-                        _ -> new Base(LINEAGE, 100, compactRevision, Instant.EPOCH),
+                        (_, _) ->
+                                new Base(
+                                        LINEAGE,
+                                        100,
+                                        compactRevision,
+                                        Instant.EPOCH,
+                                        PublishedDigest.NONE),
                         BackupRepository.open(store, "test"),
                         log,
                         name,
@@ -119,7 +128,8 @@ class LeftoverSegmentsTest {
                         new StoredClusterState(root),
                         () -> {},
                         ArchiveSettings.DEFAULT,
-                        InstantSource.fixed(Instant.EPOCH));
+                        InstantSource.fixed(Instant.EPOCH),
+                        new WriterId("0a0b0c0d", "ops1"));
         var start = new ResumePointResolver(setup, spool, new ArchiverProgress(spool)).resume();
         assertThat(start.position().revision()).isEqualTo(100);
         publishAll();
@@ -226,7 +236,8 @@ class LeftoverSegmentsTest {
             changed =
                     tail.finish(
                             spool.of(LINEAGE),
-                            new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()),
+                            new ActiveSegment.FooterData(
+                                    AuthState.UNKNOWN, List.of(), new WriterId("0a0b0c0d", "ops1")),
                             KEY);
         }
 

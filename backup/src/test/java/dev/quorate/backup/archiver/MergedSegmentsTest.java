@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -74,7 +75,10 @@ class MergedSegmentsTest {
 
     private LocalSegment seal(ActiveSegment of) throws IOException {
         return of.finish(
-                spool.of(LINEAGE), new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()), KEY);
+                spool.of(LINEAGE),
+                new ActiveSegment.FooterData(
+                        AuthState.UNKNOWN, List.of(), new WriterId("0a0b0c0d", "ops1")),
+                KEY);
     }
 
     private LocalSegment spoolOne() throws IOException {

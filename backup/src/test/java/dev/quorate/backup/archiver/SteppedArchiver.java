@@ -1,6 +1,7 @@
 package dev.quorate.backup.archiver;
 
 import dev.quorate.backup.status.ArchiverStatus;
+import dev.quorate.manager.etcd.EtcdException;
 
 import java.io.IOException;
 
@@ -28,6 +29,11 @@ public final class SteppedArchiver {
     /// Takes the pending base snapshot, if any.
     public void takePendingSnapshot() throws IOException, InterruptedException {
         archiver.takePendingSnapshot();
+    }
+
+    /// Compares the chain with the snapshots and the store. The watch must be open.
+    public void audit() throws EtcdException, IOException, InterruptedException {
+        archiver.audit();
     }
 
     public void cleanUp() throws IOException, InterruptedException {

@@ -6,7 +6,9 @@ import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.observe.ClusterView;
@@ -69,7 +71,9 @@ public class DataLossHeuristicsTest {
                 "test",
                 figures.takenAt(),
                 figures.takenAt(),
-                suspicions);
+                suspicions,
+                new Manifest.Keyspace(
+                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
     }
 
     @ParameterizedTest

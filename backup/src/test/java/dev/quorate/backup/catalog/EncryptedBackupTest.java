@@ -11,9 +11,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest.Encryption;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.Stores;
@@ -188,7 +190,9 @@ class EncryptedBackupTest {
                         manifest.toolVersion(),
                         manifest.takenAt(),
                         manifest.verifiedAt(),
-                        manifest.suspicions());
+                        manifest.suspicions(),
+                        new Manifest.Keyspace(
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
         var opened = backups.withIdentities(identity(RIGHT));
 
         assertThatThrownBy(() -> opened.requireDecryptable(swapped))

@@ -6,6 +6,7 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ChainKey;
@@ -76,7 +77,11 @@ class HashKvVerificationTest {
         var start = LogPosition.start(StoredCluster.LINEAGE, manifest.revision(), encryption.key());
         try (var tail = ActiveSegment.open(local.resolve("tail"), start, encryption)) {
             Segments.add(tail, manifest.revision() + 1);
-            var around = new ActiveSegment.FooterData(new AuthState(false, 1), List.of(samples));
+            var around =
+                    new ActiveSegment.FooterData(
+                            new AuthState(false, 1),
+                            List.of(samples),
+                            new WriterId("0a0b0c0d", "ops1"));
             stored.log.publish(tail.finish(local, around, stored.key));
         }
     }
@@ -125,7 +130,9 @@ class HashKvVerificationTest {
             tail.begin(revision);
             tail.event(false, put(revision));
             tail.end(GoldenBackup.NOON, GoldenBackup.NOON);
-            var around = new ActiveSegment.FooterData(new AuthState(false, 1), samples);
+            var around =
+                    new ActiveSegment.FooterData(
+                            new AuthState(false, 1), samples, new WriterId("0a0b0c0d", "ops1"));
             stored.log.publish(tail.finish(local, around, stored.key));
         }
     }

@@ -8,10 +8,12 @@ import com.github.luben.zstd.Zstd;
 
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.AgeTestKeys;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.GoldenBackup;
@@ -203,7 +205,9 @@ class TruncationTest {
                         of.toolVersion(),
                         of.takenAt(),
                         of.verifiedAt(),
-                        of.suspicions());
+                        of.suspicions(),
+                        new Manifest.Keyspace(
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
         replace(data(of, "manifest.json"), SignedJson.write(changed, key));
         return changed;
     }

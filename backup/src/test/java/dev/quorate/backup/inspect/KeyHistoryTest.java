@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.inspect.TestArchive.Op;
 import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.log.segment.SegmentFooter;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -94,7 +95,7 @@ class KeyHistoryTest {
                         .resolve(LINEAGE.text())
                         .resolve(damaged.name().toString());
         var bytes = Files.readAllBytes(object);
-        bytes[bytes.length / 3] ^= 1;
+        bytes[bytes.length - SegmentFooter.length(bytes) - 1] ^= 1;
         Files.delete(object);
         Files.write(object, bytes);
 

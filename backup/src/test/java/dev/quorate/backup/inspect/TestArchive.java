@@ -5,9 +5,11 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.LocalSegment;
@@ -40,7 +42,8 @@ final class TestArchive {
     static final Instant NOW = NOON.plusSeconds(86_400);
     static final SigningKey KEY = SigningKey.create();
     private static final ActiveSegment.FooterData AROUND =
-            new ActiveSegment.FooterData(new AuthState(false, 1), List.of());
+            new ActiveSegment.FooterData(
+                    new AuthState(false, 1), List.of(), new WriterId("0a0b0c0d", "ops1"));
 
     final Path root;
     final BackupStore store;
@@ -174,7 +177,9 @@ final class TestArchive {
                         "test",
                         takenAt,
                         takenAt,
-                        List.of()),
+                        List.of(),
+                        new Manifest.Keyspace(
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1"))),
                 new SignatureStatus.Signed(KEY.verifyingKey()),
                 Optional.empty(),
                 false);

@@ -1,13 +1,16 @@
 package dev.quorate.backup.repository;
 
 import com.github.luben.zstd.Zstd;
+import com.google.common.hash.Hashing;
 
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ChainKey;
@@ -39,6 +42,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Generates a repository of any age, with one revision, one segment and one verified snapshot per
 /// hour.
@@ -50,6 +54,8 @@ public final class HourlyHistory {
     public Optional<Manifest.Encryption> encryption = Optional.empty();
     public boolean archiverRunning = true;
     public boolean archiverDiverged;
+    public boolean digestHidesDivergence;
+    public boolean digestsRecorded = true;
     public VerificationLevel level = VerificationLevel.STRUCTURE;
 
     private final BackupStore store;
@@ -58,6 +64,8 @@ public final class HourlyHistory {
     private final Path work;
     private final long firstRevision;
     private boolean overwriting;
+    private long archivedDigest;
+    private long lastTerm;
     private Path file;
     private LogPosition position;
     private Instant now;
@@ -80,6 +88,7 @@ public final class HourlyHistory {
                         GoldenBackup.draft(file, start).revision(),
                         ChainKey.NONE);
         firstRevision = position.revision() + 1;
+        archivedDigest = GoldenBackup.draft(file, start).check().run().report().keyspaceDigest();
     }
 
     /// Writes the same key every hour and compacts, so that each value is in only one snapshot. It
@@ -112,14 +121,30 @@ public final class HourlyHistory {
 
     private void archive() throws Exception {
         try (var tail = ActiveSegment.open(work.resolve("tail"), position, segmentEncryption)) {
-            tail.begin(position.revision() + 1);
-            tail.event(false, put(position.revision() + 1, archiverDiverged ? "wrong" : "right"));
-            tail.end(now.minusSeconds(2), now.minusSeconds(1));
+            long revision = position.revision() + 1;
+            var value = archiverDiverged ? "wrong" : "right";
+            if (digestsRecorded) {
+                tail.startDigests(archivedDigest);
+            }
+            tail.begin(revision);
+            tail.event(false, put(revision, value));
+            advanceDigest(put(revision, digestHidesDivergence ? "right" : value));
+            if (digestsRecorded) {
+                tail.end(now.minusSeconds(2), now.minusSeconds(1), archivedDigest);
+            } else {
+                tail.end(now.minusSeconds(2), now.minusSeconds(1));
+            }
             var segment = tail.finish(work, Segments.FOOTER_DATA, key);
             ChangeLog.open(store, layout.cluster(), key.verifyingKey()).publish(segment);
             segments.add(segment);
             position = segment.end();
         }
+    }
+
+    private void advanceDigest(byte[] put) {
+        long term = Hashing.farmHashFingerprint64().hashBytes(put).asLong();
+        archivedDigest += overwriting ? term - lastTerm : term;
+        lastTerm = term;
     }
 
     private byte[] put(long revision, String value) {
@@ -183,7 +208,15 @@ public final class HourlyHistory {
                         "0.1.0",
                         now,
                         now,
-                        List.of());
+                        List.of(),
+                        new Manifest.Keyspace(
+                                DigestKey.publish(
+                                        revision,
+                                        OptionalLong.of(report.keyspaceDigest()),
+                                        segmentEncryption.enabled(),
+                                        key),
+                                false,
+                                new WriterId("0a0b0c0d", "ops1")));
         var verification =
                 new VerificationRecord(
                         manifest.id(),

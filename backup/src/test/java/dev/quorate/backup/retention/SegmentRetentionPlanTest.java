@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.ChainHash;
@@ -60,7 +62,11 @@ class SegmentRetentionPlanTest {
                         100,
                         hash,
                         Optional.empty(),
-                        KEY.verifyingKey());
+                        KEY.verifyingKey(),
+                        new Segment.Keyspace(
+                                PublishedDigest.NONE,
+                                PublishedDigest.NONE,
+                                new WriterId("0a0b0c0d", "ops1")));
         var name = new SegmentName(segment.first(), segment.last(), "00000000", false);
         segments.add(new Entry(new ObjectKey("dev/log/" + number), name, segment));
     }
@@ -70,7 +76,7 @@ class SegmentRetentionPlanTest {
         for (int number = 1; number <= DAYS; number++) {
             day(number, DAYS - number - (number == wrong ? off : 0));
         }
-        var log = new LogCatalog("dev", segments, List.of(), List.of());
+        var log = new LogCatalog("dev", segments, List.of(), List.of(), List.of(), false);
         var start = POLICY.windowStart(backups, NOW);
         return SegmentRetentionPlan.of(POLICY, backups, log, start, NOW).removed().stream()
                 .map(entry -> entry.last() / 10)

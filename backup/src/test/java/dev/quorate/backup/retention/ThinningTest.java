@@ -15,6 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,7 +166,8 @@ class ThinningTest {
     }
 
     @Test
-    void keepsSnapshotsThatTheArchiveDoesNotReproduce() throws Exception {
+    void keepsSnapshotsThatTheReplayDoesNotReproduceAlthoughTheDigestsMatch() throws Exception {
+        history.digestHidesDivergence = true;
         history.pass(2);
         history.archiverDiverged = true;
         history.pass(1);
@@ -177,8 +180,13 @@ class ThinningTest {
         assertThat(done.corrupt()).singleElement().asString().contains("HashKV");
     }
 
-    @Test
-    void keepsTheOnlySnapshotWithATrueValueAlthoughLaterSnapshotsMatch() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keepsTheOnlySnapshotWithATrueValueAlthoughLaterSnapshotsMatch(boolean encrypted)
+            throws Exception {
+        if (encrypted) {
+            history.encrypt(AgeTestKeys.RECIPIENTS);
+        }
         history.overwriteAndCompact();
         history.pass(3);
         history.archiverDiverged = true;
@@ -186,13 +194,9 @@ class ThinningTest {
         history.archiverDiverged = false;
         history.pass(4);
 
-        var done = prune();
+        prune();
 
-        assertThat(retained()).containsExactly(0, 3, 4, 5, 6, 7);
-        assertThat(done.corrupt())
-                .singleElement()
-                .asString()
-                .endsWith("HashKV of backup " + history.snapshots.get(3).id());
+        assertThat(retained()).containsExactly(0, 3, 4, 6, 7);
         assertThat(root.resolve("scratch")).isEmptyDirectory();
     }
 
@@ -229,12 +233,24 @@ class ThinningTest {
     }
 
     @Test
-    void keepsEncryptedSnapshotsUntilTheyLeaveTheWindow() throws Exception {
+    void keepsEncryptedSnapshotsBehindCorruptBase() throws Exception {
         history.encrypt(AgeTestKeys.RECIPIENTS);
+        history.pass(5);
+        flipByte(stored.file(history.snapshots.getFirst(), "data.zst.age"));
+
+        var done = prune();
+
+        assertThat(retained()).hasSize(5);
+        assertThat(done.corrupt()).singleElement().asString().contains("data.zst.age");
+    }
+
+    @Test
+    void keepsUnconfirmedSnapshotsUntilTheyLeaveTheWindow() throws Exception {
+        history.digestsRecorded = false;
         history.pass(12);
 
         assertThat(pruner(TWO_HOURS).plan().nothingToDo()).isTrue();
-        assertThat(reasons()).contains("encrypted, so it cannot be compared with the archive");
+        assertThat(reasons()).contains("not confirmed to have the same data as the archive");
 
         var done = pruner(SIX_HOUR_WINDOW).run(() -> {});
 

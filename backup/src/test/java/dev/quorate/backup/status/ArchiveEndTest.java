@@ -3,6 +3,7 @@ package dev.quorate.backup.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ChainKey;
@@ -84,7 +85,10 @@ class ArchiveEndTest {
             endRevision(tail);
             log.publish(
                     tail.finish(
-                            root, new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()), KEY));
+                            root,
+                            new ActiveSegment.FooterData(
+                                    AuthState.UNKNOWN, List.of(), new WriterId("0a0b0c0d", "ops1")),
+                            KEY));
             return ArchiveEnd.of(
                             log,
                             log.newest(LINEAGE).orElseThrow(),

@@ -52,7 +52,7 @@ class RepositorySummaryTest {
     private static RepositorySummary summary(Backup... backups) {
         return RepositorySummary.of(
                 new Catalog("dev", List.of(backups), List.of(), List.of()),
-                new LogCatalog("dev", List.of(), List.of(), List.of()),
+                new LogCatalog("dev", List.of(), List.of(), List.of(), List.of(), false),
                 OURS.verifyingKey(),
                 Optional.empty(),
                 day(99),

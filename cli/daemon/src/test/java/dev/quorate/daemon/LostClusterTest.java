@@ -8,6 +8,7 @@ import dev.quorate.app.jobs.Jobs;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ChainKey;
@@ -73,7 +74,8 @@ class LostClusterTest {
             }
             return tail.finish(
                     spool,
-                    new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()),
+                    new ActiveSegment.FooterData(
+                            AuthState.UNKNOWN, List.of(), new WriterId("0a0b0c0d", "ops1")),
                     cluster.pki().signer());
         }
     }

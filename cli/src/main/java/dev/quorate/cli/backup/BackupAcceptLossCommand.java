@@ -1,5 +1,6 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -11,6 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /// Implements `quorate backup accept-loss`.
@@ -18,8 +20,8 @@ import java.util.Optional;
         name = "accept-loss",
         description = {
             "Stop reporting backups or data that were lost outside Quorate",
-            "Checks the store again, lists what is missing, and ends the BackupsMissing and"
-                    + " HistoryLost conditions. The store is not changed."
+            "Checks the store again, lists what is missing, and ends the BackupsMissing,"
+                    + " ArchiveMismatch and HistoryLost conditions. The store is not changed."
         },
         footer = {"  quorate backup accept-loss -c prod"})
 public final class BackupAcceptLossCommand extends BaseCommand {
@@ -27,7 +29,11 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     @Mixin private ConfirmOptions confirm;
     @Mixin private OutputOptions output;
 
-    private record Result(boolean dryRun, Optional<String> missing, Optional<String> lostHistory) {}
+    private record Result(
+            boolean dryRun,
+            Optional<String> missing,
+            Optional<String> lostHistory,
+            List<String> mismatches) {}
 
     @Override
     public Integer call() throws IOException {
@@ -41,7 +47,10 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             var history = lineage.flatMap(CurrentLineage::lost).map(CurrentLineage.Point::text);
             history.ifPresent(
                     end -> terminal.note("Missing from the cluster: the history up to " + end));
-            var found = loss.isPresent() || history.isPresent();
+            var mismatches =
+                    service.openMismatches().stream().map(HistoryFindings.Mismatch::text).toList();
+            mismatches.forEach(text -> terminal.note("Not used for restores: " + text));
+            var found = !mismatches.isEmpty() || loss.isPresent() || history.isPresent();
             var accept = found && !confirm.dryRun;
             if (accept) {
                 terminal.confirm(confirm, "Stop reporting this loss");
@@ -52,7 +61,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                             ? "The loss is accepted."
                             : found ? "Nothing was changed." : "Nothing is missing.";
             terminal.print(
-                    new Result(confirm.dryRun, loss, history),
+                    new Result(confirm.dryRun, loss, history, mismatches),
                     output.format,
                     _ -> terminal.data(text));
             return ExitCode.DONE;

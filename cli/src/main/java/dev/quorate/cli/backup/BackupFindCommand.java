@@ -5,6 +5,7 @@ import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.option.DurationOption;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.HistoryRangeOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.KeyBytes;
@@ -59,6 +60,7 @@ public final class BackupFindCommand extends RepositoryCommand {
             description = "Show only the N largest bursts (default: 50).")
     private int limit = 50;
 
+    @Mixin private HistoryOptions history;
     @Mixin private HistoryRangeOptions range;
     @Mixin private IdentityOption identity;
 
@@ -70,11 +72,13 @@ public final class BackupFindCommand extends RepositoryCommand {
         var keys = new KeyScope.Prefix(deleted.bytes());
         var query = range.query(keys, app().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope = openForReading().withIdentities(identity.identities())) {
+        try (var scope =
+                openForReading().choosing(history.choice()).withIdentities(identity.identities())) {
             var detector = new MassDeletionDetector(quietPeriod, deletionsMin, limit, List.of());
             var options =
                     ShellText.arguments(store.arguments())
                             + ShellText.arguments(trust.arguments(scope))
+                            + ShellText.arguments(history.arguments())
                             + ShellText.arguments(identity.arguments());
             var found =
                     new KeyHistoryService(scope).findDeletions(query, detector, options, terminal);

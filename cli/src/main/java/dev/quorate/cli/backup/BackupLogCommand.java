@@ -6,6 +6,7 @@ import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.cli.command.AfterOutputException;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.HistoryRangeOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.KeyOptions;
@@ -43,6 +44,7 @@ public final class BackupLogCommand extends RepositoryCommand {
     @Option(names = "--lines", description = "Stream one JSON object per line.")
     private boolean lines;
 
+    @Mixin private HistoryOptions history;
     @Mixin private HistoryRangeOptions range;
     @Mixin private IdentityOption identity;
 
@@ -51,7 +53,8 @@ public final class BackupLogCommand extends RepositoryCommand {
         var selected = keys == null ? KeyScope.all() : keys.scope();
         var query = range.query(selected, app().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope = openForReading().withIdentities(identity.identities())) {
+        try (var scope =
+                openForReading().choosing(history.choice()).withIdentities(identity.identities())) {
             var view = KeyEventView.of(terminal, output.format, lines, values);
             Optional<RevisionRange> newest;
             try {

@@ -9,14 +9,18 @@ import dev.quorate.cli.output.Table;
 import picocli.CommandLine.Command;
 
 import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
 
 /// Shows the recovery window.
 @Command(
         name = "window",
         description = {
             "Show the recovery window: the revisions that can be restored",
-            "A range starts at the oldest uncompacted revision of its first snapshot. Exits with"
-                    + " code 3 if there are gaps that retention did not cause."
+            "A range starts at the oldest uncompacted revision of its first snapshot. CONFIRMED is"
+                + " the revision up to which snapshots have confirmed the archive. Exits with code"
+                + " 3 if there is a gap that retention did not cause, a mismatch or an undecided"
+                + " fork."
         },
         footer = {
             "  quorate backup window -c prod",
@@ -29,25 +33,38 @@ public final class BackupWindowCommand extends RepositoryCommand {
             var window = services().backups(scope).window(terminal());
             terminal().print(window, output.format, this::print);
             window.unusable().forEach(object -> terminal().warning(object.warning()));
+            if (!window.branches().isEmpty() && window.latest().isEmpty()) {
+                terminal()
+                        .warning(
+                                "the backups have forked: several writers have stored different"
+                                        + " data for this cluster");
+                scope.cluster().ifPresent(cluster -> suggestChoice(window, cluster.name()));
+            }
             return window.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
 
     private void print(WindowInfo window) {
-        var table = new Table("FIRST REV", "LAST REV", "UNTIL", "SNAPSHOTS", "LINEAGE");
+        var table =
+                new Table("FIRST REV", "LAST REV", "CONFIRMED", "UNTIL", "SNAPSHOTS", "LINEAGE");
         var several = window.items().stream().map(WindowInfo.Range::lineage).distinct().count() > 1;
         for (var range : window.items()) {
             table.row(
                     Long.toString(range.firstRevision()),
                     Long.toString(range.lastRevision()),
+                    Long.toString(range.confirmedRevision()),
                     Text.time(range.until()),
                     Integer.toString(range.snapshots().size()),
                     range.lineage()
-                            + (several && range.lineage().equals(window.items().getLast().lineage())
+                            + (several && window.latest().equals(Optional.of(range.lineage()))
                                     ? " (latest)"
                                     : ""));
         }
         terminal().data(table, "No restorable revisions found.");
+        if (!window.branches().isEmpty()) {
+            printBranches(window);
+        }
+        window.mismatches().forEach(mismatch -> terminal().warning(mismatch.text()));
         for (var gap : window.gaps()) {
             if (!gap.intended()) {
                 var reason =
@@ -62,6 +79,41 @@ public final class BackupWindowCommand extends RepositoryCommand {
                                                         gap.firstRevision(), gap.lastRevision()),
                                                 reason));
             }
+        }
+    }
+
+    private void printBranches(WindowInfo window) {
+        var table = new Table("BRANCH", "STATE", "LAST REV", "UNTIL", "WRITER");
+        for (var branch : window.branches()) {
+            table.row(
+                    branch.id(),
+                    branch.state(),
+                    Long.toString(branch.lastRevision()),
+                    Text.time(branch.until()),
+                    branch.writer() + (branch.own() ? ", this manager" : ""));
+        }
+        terminal().data("");
+        terminal().data(table, "");
+        for (var branch : window.branches()) {
+            if (branch.own() && List.of("minority", "abandoned").contains(branch.state())) {
+                terminal()
+                        .warning(
+                                "this manager writes to the %s branch, which restores do not use"
+                                        .formatted(branch.state()));
+            }
+        }
+    }
+
+    private void suggestChoice(WindowInfo window, String cluster) {
+        var undecided =
+                window.branches().stream()
+                        .filter(branch -> branch.state().equals("undecided"))
+                        .toList();
+        var own = undecided.stream().filter(WindowInfo.BranchInfo::own).toList();
+        for (var branch : own.isEmpty() ? undecided : own) {
+            suggest(
+                    "quorate backup choose-branch %s -c %s  # only if this branch is the real cluster's"
+                            .formatted(branch.id(), cluster));
         }
     }
 }

@@ -8,6 +8,7 @@ import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -50,6 +51,7 @@ public final class KubeDeletedCommand extends BaseCommand {
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
+    @Mixin private HistoryOptions history;
     @Mixin private DecoderOptions storage;
     @Mixin private OutputOptions output;
 
@@ -65,11 +67,13 @@ public final class KubeDeletedCommand extends BaseCommand {
         var terminal = terminal();
         try (var scope =
                 trust.open(app(), option.name, store.address(spec.commandLine()))
+                        .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             markIfUnverified(scope);
             var options =
                     ShellText.arguments(store.arguments())
                             + ShellText.arguments(trust.arguments(scope))
+                            + ShellText.arguments(history.arguments())
                             + ShellText.arguments(identity.arguments())
                             + ShellText.arguments(storage.arguments());
             var found =

@@ -5,6 +5,7 @@ import dev.quorate.app.restore.KubeRestoreService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -90,6 +91,7 @@ public final class KubeRestoreCommand extends BaseCommand {
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
+    @Mixin private HistoryOptions history;
     @Mixin private DecoderOptions storage;
     @Mixin private ConfirmOptions change;
     @Mixin private OutputOptions output;
@@ -107,6 +109,7 @@ public final class KubeRestoreCommand extends BaseCommand {
         var terminal = terminal();
         try (var scope =
                 trust.open(app(), option.required(), store.address(spec.commandLine()))
+                        .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             var service = services().kubeRestores(scope, storage.decoder(scope));
             var config =
@@ -180,6 +183,7 @@ public final class KubeRestoreCommand extends BaseCommand {
                         store.arguments(),
                         identity.arguments(),
                         trust.arguments(),
+                        history.arguments(),
                         storage.arguments())
                 .flatMap(List::stream)
                 .toList();

@@ -11,6 +11,7 @@ import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TargetOptions;
@@ -48,6 +49,7 @@ abstract class ObjectCommand extends BaseCommand {
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
+    @Mixin private HistoryOptions history;
 
     /// The decoder with the saved keys, once a cluster's backups have been opened.
     private @Nullable ObjectDecoder saved;
@@ -94,6 +96,7 @@ abstract class ObjectCommand extends BaseCommand {
                                                 : List.of("-c", cluster.name),
                                         store.arguments(),
                                         trust.arguments(),
+                                        history.arguments(),
                                         identity.arguments())
                                 .flatMap(List::stream)
                                 .toList();
@@ -155,6 +158,7 @@ abstract class ObjectCommand extends BaseCommand {
         var identities = identity.identities();
         try (var scope =
                 trust.open(app(), cluster.name, store.address(spec.commandLine()))
+                        .choosing(history.choice())
                         .withIdentities(identities)) {
             saved = storage.decoder(scope);
             return reader.read(scope);

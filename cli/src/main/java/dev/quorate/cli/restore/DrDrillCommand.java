@@ -12,6 +12,7 @@ import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -73,6 +74,7 @@ public final class DrDrillCommand extends BaseCommand {
     @Mixin private ClusterOption option;
     @Mixin private StoreOptions store;
     @Mixin private TrustOption trust;
+    @Mixin private HistoryOptions history;
     @Mixin private IdentityOption identity;
     @Mixin private OutputOptions output;
 
@@ -91,6 +93,7 @@ public final class DrDrillCommand extends BaseCommand {
                 BackupScope.openForWriting(
                                 app(), option.required(), store.address(spec.commandLine()))
                         .withIdentities(identity.identities())
+                        .choosing(history.choice())
                         .trusting(trust.fingerprints())) {
             var service = services().drills(scope);
             var plan = service.plan(wanted, terminal);
@@ -130,6 +133,7 @@ public final class DrDrillCommand extends BaseCommand {
                                 .formatted(scope.name(), drill.lineage(), drill.revision())
                         + ShellText.arguments(store.arguments())
                         + ShellText.arguments(trust.arguments())
+                        + ShellText.arguments(history.arguments())
                         + ShellText.arguments(identity.arguments());
         if (found.unchecked() > 0 && !found.files().isEmpty()) {
             terminal()

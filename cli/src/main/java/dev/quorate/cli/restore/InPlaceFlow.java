@@ -12,6 +12,7 @@ import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.OverrideOptions;
@@ -49,6 +50,7 @@ final class InPlaceFlow {
     @Mixin StoreOptions store;
     @Mixin IdentityOption identity;
     @Mixin TrustOption trust;
+    @Mixin HistoryOptions history;
     @Mixin private OverrideOptions override;
     @Mixin ChangeOptions change;
     @Mixin OutputOptions output;
@@ -69,6 +71,7 @@ final class InPlaceFlow {
                                 store.address(commandLine),
                                 identity.identities(),
                                 trust.fingerprints(),
+                                history.choice(),
                                 skip,
                                 Optional.ofNullable(specFile),
                                 terminal.arguments(),

@@ -5,6 +5,7 @@ import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.KeyOptions;
 import dev.quorate.cli.option.OutputOptions;
@@ -81,6 +82,7 @@ public final class RestoreKeysCommand extends BaseCommand {
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
+    @Mixin private HistoryOptions history;
     @Mixin private ChangeOptions change;
     @Mixin private OverrideOptions override;
     @Mixin private OutputOptions output;
@@ -95,13 +97,18 @@ public final class RestoreKeysCommand extends BaseCommand {
         var view = new KeyRestoreView(terminal(), output.format);
         try (var scope =
                 trust.open(app(), option.name, store.address(spec.commandLine()))
+                        .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             var service = services().keyRestores(scope);
             try (var selection = service.select(wanted, keys.scope(), terminal())) {
                 view.point(selection.point());
                 if (into != null) {
                     var access =
-                            Stream.of(store.arguments(), identity.arguments(), trust.arguments())
+                            Stream.of(
+                                            store.arguments(),
+                                            identity.arguments(),
+                                            trust.arguments(),
+                                            history.arguments())
                                     .flatMap(List::stream)
                                     .collect(Collectors.toCollection(ArrayList::new));
                     if (reason.isPresent()) {

@@ -7,6 +7,7 @@ import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.EtcdVersionOption;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
@@ -211,6 +212,7 @@ final class RestoreOptions {
             Optional<StoreAddress> store,
             IdentityOption identity,
             TrustOption trust,
+            HistoryOptions history,
             Terminal terminal)
             throws IOException, InterruptedException {
         if (target.fromFile != null) {
@@ -218,7 +220,10 @@ final class RestoreOptions {
             return new Source(services.restores(staged.scope()), staged::close);
         }
         var identities = identity.identities();
-        var scope = trust.open(services.app(), cluster.name, store).withIdentities(identities);
+        var scope =
+                trust.open(services.app(), cluster.name, store)
+                        .choosing(history.choice())
+                        .withIdentities(identities);
         return new Source(services.restores(scope), scope::close);
     }
 

@@ -7,6 +7,7 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -47,6 +48,7 @@ public final class RestorePlanCommand extends BaseCommand {
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
+    @Mixin private HistoryOptions history;
     @Mixin private OutputOptions output;
 
     @Override
@@ -60,6 +62,7 @@ public final class RestorePlanCommand extends BaseCommand {
                         store.address(spec.commandLine()),
                         identity,
                         trust,
+                        history,
                         terminal)) {
             switch (source.service().preview(request, inspect, terminal)) {
                 case RestorePreview.Reachable preview -> {

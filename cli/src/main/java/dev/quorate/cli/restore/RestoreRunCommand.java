@@ -129,6 +129,7 @@ public final class RestoreRunCommand extends BaseCommand {
                         store.address(spec.commandLine()),
                         flow.identity,
                         flow.trust,
+                        flow.history,
                         terminal)) {
             var service = source.service();
             var plan = service.plan(request, change.lockTimeout(), terminal);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.LogPosition;
 import dev.quorate.backup.status.StoreInventory;
@@ -37,7 +38,9 @@ class BackupVerifyCommandTest {
             tail.begin(2);
             tail.event(false, new byte[] {1});
             tail.end(Instant.EPOCH, Instant.EPOCH);
-            var around = new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of());
+            var around =
+                    new ActiveSegment.FooterData(
+                            AuthState.UNKNOWN, List.of(), new WriterId("0a0b0c0d", "ops1"));
             var segment = tail.finish(directory, around, cluster.pki().signer());
             opened.log(cluster).publish(segment);
         }

@@ -155,10 +155,7 @@ public final class Cluster implements AutoCloseable {
                         clock);
         var hosts =
                 new RoutedHosts(new LocalHost(managerState.root(), clock), new SshHost(servers));
-        var external =
-                state.record().external()
-                        ? readSpec(managerState, state, true).external()
-                        : Optional.<ExternalSpec>empty();
+        var external = externalSpec(managerState, state);
         var ports =
                 new ClusterPorts(
                         new GrpcEtcd(credentials(pki, external)),
@@ -178,7 +175,14 @@ public final class Cluster implements AutoCloseable {
                 state.openPki(),
                 new LocalHost(managerState.root(), ports.clock()),
                 ports,
-                Optional.empty());
+                externalSpec(managerState, state));
+    }
+
+    private static Optional<ExternalSpec> externalSpec(
+            ManagerState managerState, StoredClusterState state) throws IOException {
+        return state.record().external()
+                ? readSpec(managerState, state, true).external()
+                : Optional.empty();
     }
 
     /// Returns the client certificate that Quorate uses to connect to the members.

@@ -31,6 +31,9 @@ public interface WatchStream extends AutoCloseable {
         /// Everything up to this revision has been sent.
         record Progress(long revision) implements Message {}
 
+        /// The client needs a new watch with other settings. Nothing has failed.
+        record Reopen() implements Message {}
+
         /// etcd canceled the watch.
         ///
         /// @param compactRevision the compact revision if the requested history was compacted,

@@ -27,6 +27,7 @@ final class ChainWarnings {
                     "No earlier backup reaches revision %d, so a later backup (revision %d) is truncated to it."
                             .formatted(chain.revision(), base.manifest().revision()));
         }
+        unconfirmed(catalog, chain, warnings);
         replaced(catalog, chain, warnings);
         auth(catalog, chain, warnings);
         rolledBack(catalog, chain, warnings);
@@ -52,6 +53,28 @@ final class ChainWarnings {
                                     catalog.backups().cluster()));
         }
         return warnings;
+    }
+
+    private static void unconfirmed(
+            RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
+        var mismatch =
+                catalog.log()
+                        .mismatch(
+                                chain.lineage(),
+                                chain.base().manifest().revision() + 1,
+                                chain.revision());
+        long confirmed = catalog.confirmedRevision(chain);
+        if (mismatch.isPresent()) {
+            warnings.add("The restored data may be wrong: %s.".formatted(mismatch.get().reason()));
+        } else if (catalog.log().mismatchAllowed() && !chain.segments().isEmpty()) {
+            warnings.add(
+                    "With --allow-mismatch, the archived changes are used even if a snapshot or a"
+                            + " HashKV sample contradicts them.");
+        } else if (confirmed < chain.revision()) {
+            warnings.add(
+                    "The changes after revision %d are unconfirmed: no later snapshot has been compared with them."
+                            .formatted(confirmed));
+        }
     }
 
     /// Warns if the chain belongs to a lineage that replaced a much larger one. A member that lost

@@ -10,6 +10,10 @@ import java.util.Optional;
 
 /// The result of resolving a target: a restore point, or the reason why there is none.
 public sealed interface Resolution {
+    /// The remedy that overrides a mismatch between the archive and a snapshot.
+    String ALLOW_MISMATCH =
+            "run the same command with --allow-mismatch  # accepts that some values may be wrong";
+
     record Chosen(RestorePoint point) implements Resolution {}
 
     /// The target cannot be restored.
@@ -51,9 +55,12 @@ public sealed interface Resolution {
             var nearest = new ArrayList<String>();
             before.ifPresent(point -> nearest.add(point.asOption(several)));
             after.ifPresent(point -> nearest.add(point.asOption(several)));
-            return nearest.isEmpty()
-                    ? "quorate backup window -c " + catalog.backups().cluster()
-                    : "restore the nearest available point with " + String.join(" or ", nearest);
+            var remedy =
+                    nearest.isEmpty()
+                            ? "quorate backup window -c " + catalog.backups().cluster()
+                            : "restore the nearest available point with "
+                                    + String.join(" or ", nearest);
+            return code == ErrorCode.ARCHIVE_MISMATCH ? remedy + "\n" + ALLOW_MISMATCH : remedy;
         }
     }
 

@@ -5,6 +5,7 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.ArchiveEvidence;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Run;
@@ -79,7 +80,7 @@ public record RestorableCatalog(
 
     /// Returns the segments of a lineage, ordered by revision.
     public List<Entry> segments(LineageId lineage) {
-        return log.segments().stream().filter(entry -> entry.lineage().equals(lineage)).toList();
+        return log.segments(lineage);
     }
 
     public RecoveryWindow window() {
@@ -175,6 +176,15 @@ public record RestorableCatalog(
     /// revision. If no earlier snapshot reaches the revision, it truncates a later one that still
     /// has the history.
     public Optional<RestoreChain> chain(LineageId lineage, long revision) {
+        if (log.mismatchAllowed()) {
+            return withLog(log.withMismatchAllowed(false))
+                    .bestChain(lineage, revision)
+                    .or(() -> bestChain(lineage, revision));
+        }
+        return bestChain(lineage, revision);
+    }
+
+    private Optional<RestoreChain> bestChain(LineageId lineage, long revision) {
         var bases = usable(lineage);
         return bases.stream()
                 .filter(base -> base.manifest().revision() <= revision)
@@ -217,7 +227,7 @@ public record RestorableCatalog(
             return Optional.of(new RestoreChain(base, revision, List.of()));
         }
         return runs(base.lineage())
-                .filter(run -> run.continues(from) && run.last() >= revision)
+                .filter(run -> run.continues(from) && log.reach(base.manifest(), run) >= revision)
                 .findFirst()
                 .map(run ->
                         new RestoreChain(
@@ -226,6 +236,22 @@ public record RestorableCatalog(
                                 run.segments().stream()
                                         .filter(at -> at.last() > from && at.first() <= revision)
                                         .toList()));
+    }
+
+    /// Returns the last revision of a chain that a snapshot has confirmed.
+    public long confirmedRevision(RestoreChain chain) {
+        var base = chain.base().manifest();
+        if (chain.segments().isEmpty()) {
+            return chain.revision();
+        }
+        var evidence = ArchiveEvidence.of(backups, log, trusted.orElseThrow());
+        long confirmed =
+                runs(chain.lineage())
+                        .filter(run -> run.segments().contains(chain.segments().getLast()))
+                        .mapToLong(run -> evidence.confirmedRevision(base, run))
+                        .max()
+                        .orElse(base.revision());
+        return Math.min(confirmed, chain.revision());
     }
 
     private Stream<Run> runs(LineageId lineage) {

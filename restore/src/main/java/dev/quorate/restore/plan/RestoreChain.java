@@ -2,6 +2,7 @@ package dev.quorate.restore.plan;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.LogCatalog.Entry;
 
 import java.util.List;
@@ -22,6 +23,13 @@ public record RestoreChain(Backup base, long revision, List<Entry> segments) {
     /// Returns whether the changes after the revision are removed from the snapshot.
     public boolean truncates() {
         return revision < base.manifest().revision();
+    }
+
+    /// Returns the state at the end of the last object, which may be after the revision.
+    public RecordedState lastState() {
+        return segments.isEmpty()
+                ? RecordedState.of(base.manifest())
+                : RecordedState.of(segments.getLast().segment());
     }
 
     /// Returns the stored size of the segments.

@@ -4,6 +4,7 @@ import dev.quorate.backup.format.LineageId;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// A restorable revision and the chain that leads to it.
 ///
@@ -29,6 +30,17 @@ public record RestorePoint(
 
     public LineageId lineage() {
         return chain.lineage();
+    }
+
+    /// Returns a copy whose explanation starts with another sentence.
+    public RestorePoint explainedBy(String sentence) {
+        return new RestorePoint(
+                target,
+                chain,
+                time,
+                lost,
+                Stream.concat(Stream.of(sentence), explanation.stream()).toList(),
+                warnings);
     }
 
     /// The changes that a restore does not include.

@@ -5,7 +5,9 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.RecoveryWindow.Range;
@@ -121,6 +123,11 @@ public record RestorePointResolver(
     /// as the latest.
     private Resolution latest(RestoreTarget target) throws IOException {
         var newest = catalog.newestRange().orElseThrow();
+        long archived = catalog.log().lastRevision(newest.lineage());
+        if (archived > newest.last()
+                && mismatchAt(Optional.of(newest.lineage()), archived).isPresent()) {
+            return unreachable(Optional.of(newest.lineage()), archived, "revision " + archived);
+        }
         var later = new UnreachableRevisions(catalog, newest).describe();
         if (later.isEmpty()) {
             return take(
@@ -162,7 +169,8 @@ public record RestorePointResolver(
                         .filter(lineage -> ranges.find(lineage, revision).isPresent())
                         .filter(lineage -> fits(target.lineage(), lineage))
                         .toList();
-        if (lineages.isEmpty()) {
+        // An older lineage must not stand in for a revision that a mismatch refuses.
+        if (lineages.isEmpty() || mismatchAt(target.lineage(), revision).isPresent()) {
             return unreachable(
                     target.lineage(),
                     revision,
@@ -186,7 +194,9 @@ public record RestorePointResolver(
     }
 
     private Resolution time(RestoreTarget.Time target) throws IOException {
-        return switch (new TimeSearch(catalog, log, live).at(target.at())) {
+        // A mismatch concerns the data, not the times. The revision is refused afterward.
+        var timed = catalog.withLog(catalog.log().withMismatchAllowed(true));
+        return switch (new TimeSearch(timed, log, live).at(target.at())) {
             case Found found ->
                     take(
                             target,
@@ -316,6 +326,17 @@ public record RestorePointResolver(
                 nearest(
                         ranges,
                         range -> range.first() > revision ? -range.first() : Long.MIN_VALUE);
+        var nearestBefore =
+                before.map(range ->
+                        new NearestPoint(
+                                range.lineage(), range.last(), Optional.of(range.until())));
+        var nearestAfter =
+                after.map(range ->
+                        new NearestPoint(range.lineage(), range.first(), Optional.empty()));
+        var mismatch = mismatchAt(wanted, revision);
+        if (mismatch.isPresent()) {
+            return mismatched(mismatch.get(), revision, nearestBefore, nearestAfter);
+        }
         var inGap = before.isPresent() && after.isPresent();
         var blocker = before.flatMap(range -> blocker(range, revision));
         return new Unreachable(
@@ -328,11 +349,41 @@ public record RestorePointResolver(
                         + blocker.map(object -> "; %s %s".formatted(object.key(), object.reason()))
                                 .orElse(""),
                 catalog,
-                before.map(range ->
-                        new NearestPoint(
-                                range.lineage(), range.last(), Optional.of(range.until()))),
-                after.map(range ->
-                        new NearestPoint(range.lineage(), range.first(), Optional.empty())));
+                nearestBefore,
+                nearestAfter);
+    }
+
+    /// Returns the mismatch that alone keeps a revision from being restored.
+    private Optional<Gap> mismatchAt(Optional<LineageId> wanted, long revision) {
+        if (catalog.log().mismatchAllowed()) {
+            return Optional.empty();
+        }
+        var allowing = catalog.withLog(catalog.log().withMismatchAllowed(true));
+        return catalog.lineages().stream()
+                .filter(lineage -> fits(wanted, lineage))
+                .flatMap(lineage -> allowing.chain(lineage, revision).stream())
+                .findFirst()
+                .flatMap(chain ->
+                        catalog.log()
+                                .mismatch(
+                                        chain.lineage(),
+                                        chain.base().manifest().revision() + 1,
+                                        revision));
+    }
+
+    private Unreachable mismatched(
+            Gap mismatch,
+            long revision,
+            Optional<NearestPoint> before,
+            Optional<NearestPoint> after) {
+        return new Unreachable(
+                Failure.MISMATCH,
+                ErrorCode.ARCHIVE_MISMATCH,
+                "cannot restore revision %d: %s"
+                        .formatted(revision, HistoryFindings.Mismatch.of(mismatch).text()),
+                catalog,
+                before,
+                after);
     }
 
     /// Finds an unusable object where the segments between a range and the revision should be.

@@ -25,6 +25,7 @@ import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /// A local copy of archived changes, so that the rebuild can read them repeatedly after one
@@ -43,8 +44,10 @@ public final class EventSpool implements EventSource, AutoCloseable {
     private final Arena arena;
     private final MemorySegment content;
     private final Instant received;
+    private final OptionalLong digest;
 
-    private EventSpool(Arena arena, MemorySegment content, Instant received) {
+    private EventSpool(Arena arena, MemorySegment content, Instant received, OptionalLong digest) {
+        this.digest = digest;
         this.arena = arena;
         this.content = content;
         this.received = received;
@@ -66,6 +69,7 @@ public final class EventSpool implements EventSource, AutoCloseable {
                             new BufferedOutputStream(
                                     Channels.newOutputStream(channel), BUFFER_BYTES));
             var received = Instant.EPOCH;
+            var digest = OptionalLong.empty();
             while (cursor.revision() < upTo && cursor.nextRevision()) {
                 for (int sub = 0; cursor.nextEvent(); sub++) {
                     out.writeLong(cursor.revision());
@@ -75,6 +79,7 @@ public final class EventSpool implements EventSource, AutoCloseable {
                     out.write(cursor.keyValue());
                 }
                 received = cursor.notAfter();
+                digest = cursor.digest();
             }
             if (cursor.revision() < upTo) {
                 throw ends(cursor, lineage, upTo);
@@ -83,7 +88,10 @@ public final class EventSpool implements EventSource, AutoCloseable {
             out.flush();
             var arena = Arena.ofShared();
             return new EventSpool(
-                    arena, channel.map(MapMode.READ_ONLY, 0, channel.size(), arena), received);
+                    arena,
+                    channel.map(MapMode.READ_ONLY, 0, channel.size(), arena),
+                    received,
+                    digest);
         }
     }
 
@@ -100,6 +108,11 @@ public final class EventSpool implements EventSource, AutoCloseable {
                 "No data was restored.",
                 "restore the last readable revision with --to-revision %s@%d"
                         .formatted(lineage, cursor.revision()));
+    }
+
+    /// Returns the keyspace digest that the archiver recorded after the last change.
+    OptionalLong digest() {
+        return digest;
     }
 
     /// Returns the time when the archiver received the last change.

@@ -4,6 +4,7 @@ import dev.quorate.BackgroundTask;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.mvcc.RebuildException;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// A rebuilt snapshot file that etcd's restore tool accepts.
 ///
@@ -37,6 +39,7 @@ public record RebuiltSnapshot(
             var counter = new ContentSummary.Counter();
             var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target, counter);
             try {
+                requireDigest(inputs, rebuilt);
                 return new RebuiltSnapshot(
                         inputs.chain(),
                         inputs.leases(),
@@ -60,6 +63,19 @@ public record RebuiltSnapshot(
         }
     }
 
+    private static void requireDigest(StagedInputs inputs, RebuildResult rebuilt) {
+        if (Agreement.of(
+                        inputs.expectedDigest(), OptionalLong.of(rebuilt.report().keyspaceDigest()))
+                == Agreement.DIFFERENT) {
+            var chain = inputs.chain();
+            throw ErrorCode.ARCHIVE_MISMATCH.error(
+                    "the data built from backup %s differs from the digest that was recorded for revision %d"
+                            .formatted(chain.base().id(), chain.revision()),
+                    "No data was restored.",
+                    "restore the backup alone with --to-snapshot " + chain.base().id());
+        }
+    }
+
     /// Verifies the inputs against the source cluster's HashKV samples.
     ///
     /// @return the newest matching sample; empty if none is comparable
@@ -68,6 +84,9 @@ public record RebuiltSnapshot(
             throws IOException, InterruptedException {
         var comparison = HashKvComparison.of(inputs.samples(), inputs.rebuild()::hashKv);
         var refusal = comparison.refusal(inputs.chain().base().manifest());
+        if (refusal.isPresent() && inputs.mismatchAllowed()) {
+            return Optional.empty();
+        }
         if (refusal.isPresent()) {
             throw refusal.get();
         }

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /// The repository and archive from which a restore fetches its inputs.
 ///
@@ -58,14 +59,28 @@ public record RestoreSource(
     /// may have been merged.
     RestoreSource without(List<Unusable> more) throws IOException {
         var now = log.catalog();
+        // A merged segment starts where its first part did. Segments of another branch must stay
+        // out.
+        var boundaries =
+                catalog.segments().stream()
+                        .map(entry -> entry.segment().before())
+                        .collect(Collectors.toSet());
+        var writers =
+                catalog.segments().stream()
+                        .map(entry -> entry.segment().keyspace().writer())
+                        .collect(Collectors.toSet());
         var keys = new HashSet<>(corrupt);
         more.forEach(unusable -> keys.add(unusable.key()));
         return new RestoreSource(
                 backups,
                 log,
-                now.without(
+                catalog.withSegments(
                         now.segments().stream()
-                                .filter(entry -> keys.contains(entry.key()))
+                                .filter(entry ->
+                                        !keys.contains(entry.key())
+                                                && boundaries.contains(entry.segment().before())
+                                                && writers.contains(
+                                                        entry.segment().keyspace().writer()))
                                 .toList()),
                 fallbacks,
                 Set.copyOf(keys),

@@ -1,5 +1,6 @@
 package dev.quorate.restore.rebuild;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -9,6 +10,7 @@ import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.mvcc.EventSource;
+import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
 
 import java.io.IOException;
@@ -46,7 +48,11 @@ record StagedChanges(
         var from = chain.base().manifest().revision();
         RestoreSource left;
         OperatorException refusal;
-        try (var cursor = source.log().read(source.catalog(), chain.lineage(), from, scratch)) {
+        var baseDigest = source.backups().keyspaceDigest(chain.base().manifest());
+        try (var cursor =
+                source.log()
+                        .read(source.catalog(), chain.lineage(), from, scratch)
+                        .continuing(baseDigest)) {
             try {
                 var spool = EventSpool.fill(file, cursor, chain.lineage(), chain.revision());
                 listener.transferred(chain.segmentBytes());
@@ -64,16 +70,43 @@ record StagedChanges(
                 if (cursor.unusable().isEmpty()) {
                     throw ends;
                 }
-                left = source.without(cursor.unusable());
-                refusal = ends;
+                if (cursor.metOtherHistory() && cursor.revision() == from) {
+                    refusal = otherHistory(chain, source);
+                    if (!source.catalog().mismatchAllowed()) {
+                        throw refusal;
+                    }
+                    // Even then, the changes are never applied to data that they were not made to.
+                    left = source.without(chain.base());
+                } else {
+                    left = source.without(cursor.unusable());
+                    refusal = ends;
+                }
             }
         }
-        var other = left.fallbackFor(chain).orElseThrow(() -> refusal);
+        var fallback = left.fallbackFor(chain);
+        if (fallback.isEmpty()) {
+            throw refusal;
+        }
+        var other = fallback.get();
         Files.deleteIfExists(file);
         scratch.requireSpace(other.rawBytes());
         listener.warning(
                 "%s; falling back to backup %s".formatted(refusal.problem(), other.base().id()));
         return fetch(left, other, file, scratch, listener);
+    }
+
+    private static OperatorException otherHistory(RestoreChain chain, RestoreSource source) {
+        var base = chain.base().manifest();
+        var remedy = "restore the backup alone with --to-snapshot " + base.id();
+        if (!source.catalog().mismatchAllowed()
+                && source.without(chain.base()).fallbackFor(chain).isPresent()) {
+            remedy += "\n" + Resolution.ALLOW_MISMATCH;
+        }
+        return ErrorCode.ARCHIVE_MISMATCH.error(
+                "backup %s and the archive have different data at revision %d"
+                        .formatted(base.id(), base.revision()),
+                "No data was restored.",
+                remedy);
     }
 
     EventSource events() {

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -28,6 +29,8 @@ public final class StagedInputs implements AutoCloseable {
     private final Path eventFile;
     private @Nullable SnapshotFile base;
     private @Nullable StagedChanges changes;
+    private OptionalLong baseDigest = OptionalLong.empty();
+    private boolean mismatchAllowed;
 
     private StagedInputs(Path baseFile, Path eventFile) {
         this.baseFile = baseFile;
@@ -80,6 +83,8 @@ public final class StagedInputs implements AutoCloseable {
             return;
         }
         base = SnapshotFile.open(baseFile);
+        baseDigest = source.backups().keyspaceDigest(chain().base().manifest());
+        mismatchAllowed = source.catalog().mismatchAllowed();
     }
 
     private StagedChanges changes() {
@@ -99,6 +104,19 @@ public final class StagedInputs implements AutoCloseable {
             throw new IllegalStateException("nothing was fetched");
         }
         return base;
+    }
+
+    /// Returns the keyspace digest that was recorded for the target revision, if any.
+    OptionalLong expectedDigest() {
+        if (changes().spool().isPresent()) {
+            return changes().spool().get().digest();
+        }
+        return chain().truncates() ? OptionalLong.empty() : baseDigest;
+    }
+
+    /// Returns whether the operator accepts changes that the cluster has contradicted.
+    boolean mismatchAllowed() {
+        return mismatchAllowed;
     }
 
     ArchivedLeases leases() {

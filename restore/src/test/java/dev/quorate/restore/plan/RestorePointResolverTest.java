@@ -11,8 +11,10 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.store.ObjectKey;
@@ -59,7 +61,9 @@ class RestorePointResolverTest {
                 "test",
                 taken,
                 taken,
-                suspicions);
+                suspicions,
+                new Manifest.Keyspace(
+                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
     }
 
     private static Backup backup(int hour, SignatureStatus signing) {
@@ -99,7 +103,7 @@ class RestorePointResolverTest {
         return new RestorePointResolver(
                 new RestorableCatalog(
                         catalog,
-                        new LogCatalog("dev", List.of(), List.of(), List.of()),
+                        new LogCatalog("dev", List.of(), List.of(), List.of(), List.of(), false),
                         trust,
                         highest,
                         waiting),
@@ -191,7 +195,7 @@ class RestorePointResolverTest {
                         "is signed by another key",
                         false);
         var among = among(ours(), backup(1, by(OURS)));
-        var log = new LogCatalog("dev", List.of(), List.of(), List.of(planted));
+        var log = new LogCatalog("dev", List.of(), List.of(), List.of(planted), List.of(), false);
         var chooser =
                 new RestorePointResolver(
                         among.catalog().withLog(log), among.log(), among.bases(), Optional.empty());

@@ -5,9 +5,11 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.ActiveSegment;
@@ -127,7 +129,9 @@ public final class TestRepository implements AutoCloseable {
                 "test",
                 taken,
                 taken,
-                suspicions);
+                suspicions,
+                new Manifest.Keyspace(
+                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
     }
 
     public Backup base(LineageId lineage, long revision, long compactRevision) {
@@ -210,7 +214,12 @@ public final class TestRepository implements AutoCloseable {
                 tail.end(lookedAt.isBefore(before) ? lookedAt : before, received(revision));
             }
             tail.lease(new LeaseGrant(7, OptionalLong.of(90), received(last)));
-            var sealed = tail.finish(root, new ActiveSegment.FooterData(auth, List.of(marks)), key);
+            var sealed =
+                    tail.finish(
+                            root,
+                            new ActiveSegment.FooterData(
+                                    auth, List.of(marks), new WriterId("0a0b0c0d", "ops1")),
+                            key);
             log().publish(sealed);
             ends.put(lineage, tail.position());
         }

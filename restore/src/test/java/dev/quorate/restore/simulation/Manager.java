@@ -10,6 +10,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.retention.Pruner;
@@ -70,7 +71,8 @@ final class Manager {
             case BACKUP ->
                     world.log(
                             "%s took a snapshot at revision %s",
-                            program.name(), backup(program, site, store).revision());
+                            program.name(),
+                            capture(site, store).run(program, STORE).manifest().revision());
             case ARCHIVE -> archive(program, site, store);
             case VERIFY -> verify(program, site, store, size > 10 ? 100 : 5 * size);
             case PRUNE -> prune(program, site, store);
@@ -87,21 +89,13 @@ final class Manager {
         }
     }
 
-    private Base backup(SimulatedProcess program, ManagedCluster site, BackupStore store)
-            throws IOException, InterruptedException {
-        var capture =
-                new SnapshotBackup(
-                        site.cluster(),
-                        BackupRepository.open(store, site.name()),
-                        VERSION,
-                        world,
-                        TransferListener.none());
-        var manifest = capture.run(program, STORE).manifest();
-        return new Base(
-                manifest.lineage(),
-                manifest.revision(),
-                manifest.compactRevision(),
-                manifest.takenAt());
+    private SnapshotBackup capture(ManagedCluster site, BackupStore store) {
+        return new SnapshotBackup(
+                site.cluster(),
+                BackupRepository.open(store, site.name()),
+                VERSION,
+                world,
+                TransferListener.none());
     }
 
     /// Drives the archiver between watch responses. Created first, because the archiver's client
@@ -147,7 +141,12 @@ final class Manager {
                                         cluster.spec().hosts().stream()
                                                 .map(Observer::endpoint)
                                                 .toList(),
-                                _ -> backup(program, site, store),
+                                (_, findings) ->
+                                        Base.of(
+                                                capture(site, store)
+                                                        .forArchiver(findings)
+                                                        .run(program, STORE)
+                                                        .manifest()),
                                 BackupRepository.open(store, site.name()),
                                 ChangeLog.open(store, site.name(), site.key().verifyingKey()),
                                 STORE.identity(),
@@ -156,7 +155,8 @@ final class Manager {
                                 cluster.state(),
                                 program::check,
                                 ARCHIVE,
-                                world));
+                                world,
+                                new WriterId("0a0b0c0d", "ops1")));
         turns.archiver = archiver;
         archiver.archive();
         archiver.takePendingSnapshot();

@@ -121,7 +121,9 @@ final class StoreContents {
                         cluster,
                         List.copyOf(segments.values()),
                         List.copyOf(gaps.values()),
-                        List.of()),
+                        List.of(),
+                        List.of(),
+                        false),
                 key);
     }
 

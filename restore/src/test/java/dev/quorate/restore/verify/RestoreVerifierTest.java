@@ -163,6 +163,7 @@ class RestoreVerifierTest {
                 KEYS,
                 42,
                 42,
+                42,
                 state,
                 List.of());
     }

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 
@@ -42,6 +43,8 @@ public final class ActiveSegment implements AutoCloseable {
 
     private LogPosition start;
     private Optional<SegmentWriter.Draft> unmerged = Optional.empty();
+    private OptionalLong startDigest = OptionalLong.empty();
+    private OptionalLong lastDigest = OptionalLong.empty();
     private long finishedBytes;
     private long completeBytes;
     private long writtenBytes;
@@ -101,6 +104,24 @@ public final class ActiveSegment implements AutoCloseable {
         put(keyValue);
         writtenBytes += 1 + Integer.BYTES + keyValue.length;
         openEvents++;
+    }
+
+    /// Sets the keyspace digest at the current position. The segment must be empty, and each later
+    /// revision must end with its digest.
+    public void startDigests(long digest) {
+        if (open || !empty()) {
+            throw new IllegalStateException("the segment already has revisions without a digest");
+        }
+        startDigest = OptionalLong.of(digest);
+        lastDigest = startDigest;
+    }
+
+    /// Completes the open revision, and records the keyspace digest after it.
+    public void end(Instant earliest, Instant latest, long digest) throws IOException {
+        reserve(1 + Long.BYTES).put(SegmentFormat.DIGEST).putLong(digest);
+        writtenBytes += 1 + Long.BYTES;
+        end(earliest, latest);
+        lastDigest = OptionalLong.of(digest);
     }
 
     /// Completes the open revision.
@@ -213,8 +234,8 @@ public final class ActiveSegment implements AutoCloseable {
         return finishedBytes;
     }
 
-    /// The auth state and HashKV samples to store in a segment's footer.
-    public record FooterData(AuthState auth, List<HashKvSample> samples) {
+    /// The auth state, HashKV samples and writer to store in a segment's footer.
+    public record FooterData(AuthState auth, List<HashKvSample> samples, WriterId writer) {
         public FooterData {
             samples = List.copyOf(samples);
         }
@@ -222,7 +243,7 @@ public final class ActiveSegment implements AutoCloseable {
         /// Combines the newer auth state with as many samples as a segment can hold.
         FooterData and(FooterData next) {
             var all = Stream.concat(next.samples.stream(), samples.stream());
-            return new FooterData(next.auth, all.limit(SegmentFormat.SAMPLES_MAX).toList());
+            return new FooterData(next.auth, all.limit(SegmentFormat.SAMPLES_MAX).toList(), writer);
         }
     }
 
@@ -243,7 +264,9 @@ public final class ActiveSegment implements AutoCloseable {
                         List.copyOf(leases),
                         notBefore,
                         notAfter,
-                        footerData);
+                        footerData,
+                        startDigest,
+                        lastDigest);
         var finished =
                 new SegmentWriter(directory, key, encryption)
                         .write(
@@ -255,6 +278,7 @@ public final class ActiveSegment implements AutoCloseable {
                                 OptionalLong.empty());
         unmerged = Optional.of(unmerged.map(before -> before.and(draft)).orElse(draft));
         start = position();
+        startDigest = lastDigest;
         finishedBytes = completeBytes;
         completeEvents = 0;
         leases.clear();

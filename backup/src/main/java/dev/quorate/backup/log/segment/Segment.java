@@ -1,6 +1,8 @@
 package dev.quorate.backup.log.segment;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 
@@ -39,7 +41,12 @@ public record Segment(
         long bodyBytes,
         ChainHash contentSha256,
         Optional<EncryptionHeader> encryption,
-        VerifyingKey signer) {
+        VerifyingKey signer,
+        Keyspace keyspace) {
+    /// The keyspace digests at both ends of a segment. If `before` is known, the body has the
+    /// digest of every revision.
+    public record Keyspace(PublishedDigest before, PublishedDigest after, WriterId writer) {}
+
     public Segment {
         samples = List.copyOf(samples);
     }
@@ -61,7 +68,8 @@ public record Segment(
                 bodyBytes,
                 content,
                 encryption,
-                signer);
+                signer,
+                keyspace);
     }
 
     /// Returns whether this is the first segment of a chain.

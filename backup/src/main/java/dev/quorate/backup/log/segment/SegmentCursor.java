@@ -30,6 +30,7 @@ public final class SegmentCursor implements AutoCloseable {
     private final Closeable source;
     private final LogPosition.Tracker chain;
     private final List<LeaseGrant> leases = new ArrayList<>();
+    private OptionalLong digest = OptionalLong.empty();
     private long bytesLeft;
     private long revision;
     private long events;
@@ -70,7 +71,7 @@ public final class SegmentCursor implements AutoCloseable {
         if (ended) {
             return false;
         }
-        byte tag = tag();
+        byte tag = tagAfterDigest();
         if (tag != SegmentFormat.REVISION) {
             finish(tag);
             return false;
@@ -92,7 +93,7 @@ public final class SegmentCursor implements AutoCloseable {
         if (!inRevision) {
             return false;
         }
-        byte tag = tag();
+        byte tag = tagAfterDigest();
         return switch (tag) {
             case SegmentFormat.PUT, SegmentFormat.DELETE -> event(tag == SegmentFormat.DELETE);
             case SegmentFormat.REVISION_END -> endRevision();
@@ -209,6 +210,21 @@ public final class SegmentCursor implements AutoCloseable {
     /// Returns the position of the last revision that was read completely.
     public LogPosition position() {
         return chain.position();
+    }
+
+    /// Returns the keyspace digest at [#position], if the archiver knew it. It is valid after the
+    /// first call of [#nextRevision].
+    public OptionalLong digest() {
+        return digest;
+    }
+
+    private byte tagAfterDigest() throws IOException {
+        byte tag = tag();
+        if (tag != SegmentFormat.DIGEST) {
+            return tag;
+        }
+        digest = OptionalLong.of(number());
+        return tag();
     }
 
     private byte tag() throws IOException {

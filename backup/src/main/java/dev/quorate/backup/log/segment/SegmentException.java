@@ -22,6 +22,8 @@ public final class SegmentException extends IOException {
         FOREIGN("is signed by another key"),
         /// The segment is intact but stored under another segment's name.
         MISPLACED("is stored under the wrong name"),
+        /// The segment is intact, but its changes were made to different data.
+        OTHER_HISTORY("belongs to another history"),
         /// The body does not match the chain hash or counts in the footer.
         CHAIN_BROKEN("has inconsistent content");
 

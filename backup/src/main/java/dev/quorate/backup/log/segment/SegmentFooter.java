@@ -3,6 +3,8 @@ package dev.quorate.backup.log.segment;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
@@ -14,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -61,8 +64,13 @@ public final class SegmentFooter {
                 + Short.BYTES
                 + samples(segment).size() * (4 * Long.BYTES + Integer.BYTES)
                 + segment.encryption().map(SegmentFooter::bytes).orElse(0)
+                + bytes(segment.keyspace())
                 + 1
                 + segment.signer().encoded().length;
+    }
+
+    private static int bytes(Segment.Keyspace keyspace) {
+        return 4 * Long.BYTES + Integer.BYTES + 1 + keyspace.writer().host().length();
     }
 
     private static int bytes(EncryptionHeader encryption) {
@@ -104,7 +112,19 @@ public final class SegmentFooter {
                 .putLong(segment.bodyBytes())
                 .put(segment.contentSha256().bytes());
         segment.encryption().ifPresent(encryption -> put(encryption, buffer));
+        put(segment.keyspace(), buffer);
         buffer.put((byte) signer.length).put(signer);
+    }
+
+    private static void put(Segment.Keyspace keyspace, ByteBuffer buffer) {
+        var host = keyspace.writer().host().getBytes(US_ASCII);
+        buffer.putLong(keyspace.before().keyId())
+                .putLong(keyspace.before().value())
+                .putLong(keyspace.after().keyId())
+                .putLong(keyspace.after().value())
+                .putInt(HexFormat.fromHexDigits(keyspace.writer().id()))
+                .put((byte) host.length)
+                .put(host);
     }
 
     private static void put(EncryptionHeader encryption, ByteBuffer buffer) {
@@ -186,6 +206,7 @@ public final class SegmentFooter {
                 encrypted
                         ? Optional.of(encryption(frame, samples))
                         : Optional.<EncryptionHeader>empty();
+        var keyspace = keyspace(frame);
         var signer = VerifyingKey.decode(take(frame, Byte.toUnsignedInt(frame.get())));
         if (first < 1 || last < first || events < last - first + 1 || leases < 0) {
             throw corrupt(
@@ -208,7 +229,16 @@ public final class SegmentFooter {
                 bodyBytes,
                 content,
                 encryption,
-                signer);
+                signer,
+                keyspace);
+    }
+
+    private static Segment.Keyspace keyspace(ByteBuffer frame) {
+        var before = new PublishedDigest(frame.getLong(), frame.getLong());
+        var after = new PublishedDigest(frame.getLong(), frame.getLong());
+        var id = HexFormat.of().toHexDigits(frame.getInt());
+        var host = new String(take(frame, Byte.toUnsignedInt(frame.get())), US_ASCII);
+        return new Segment.Keyspace(before, after, new WriterId(id, host));
     }
 
     private static EncryptionHeader encryption(ByteBuffer frame, List<HashKvSample> samples)

@@ -40,6 +40,9 @@ public final class SegmentFormat {
     static final byte LEASE = 5;
     static final byte CHAIN_KEY = 6;
 
+    /// The keyspace digest before the first revision, or after the events of a revision.
+    static final byte DIGEST = 7;
+
     /// Far above etcd's request size limit, which is 1.5 MiB by default.
     static final int EVENT_BYTES_MAX = 256 << 20;
 

@@ -6,6 +6,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.github.luben.zstd.ZstdOutputStream;
 
+import dev.quorate.backup.format.DigestKey;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.log.segment.ActiveSegment.FooterData;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
@@ -57,7 +59,9 @@ final class SegmentWriter {
             List<LeaseGrant> leases,
             Instant notBefore,
             Instant notAfter,
-            FooterData footerData) {
+            FooterData footerData,
+            OptionalLong digestBefore,
+            OptionalLong digestAfter) {
         /// Combines this draft with the one that follows it.
         Draft and(Draft next) {
             var newest = new LinkedHashMap<Long, LeaseGrant>();
@@ -71,7 +75,9 @@ final class SegmentWriter {
                     List.copyOf(newest.values()),
                     notBefore,
                     next.notAfter,
-                    footerData.and(next.footerData));
+                    footerData.and(next.footerData),
+                    digestBefore,
+                    next.digestAfter);
         }
     }
 
@@ -90,7 +96,7 @@ final class SegmentWriter {
                         partial, Set.of(CREATE_NEW, READ, WRITE), DurableFiles.OWNER_FILE)) {
             int headerBytes = header(draft, 0).encode().length;
             file.position(headerBytes);
-            long bodyBytes = writeBody(source, from, to, draft.leases(), file, read);
+            long bodyBytes = writeBody(source, from, to, draft, file, read);
             if (expected.isPresent() && expected.getAsLong() != read.getValue()) {
                 throw new IOException(
                         "checksum mismatch in the local segment buffer: the disk returned different"
@@ -140,7 +146,15 @@ final class SegmentWriter {
                 bodyBytes,
                 draft.before().hash(),
                 encryption.enabled() ? Optional.of(encryptionHeader(draft)) : Optional.empty(),
-                key.verifyingKey());
+                key.verifyingKey(),
+                new Segment.Keyspace(
+                        publish(draft.before(), draft.digestBefore()),
+                        publish(draft.after(), draft.digestAfter()),
+                        draft.footerData().writer()));
+    }
+
+    private PublishedDigest publish(LogPosition position, OptionalLong digest) {
+        return DigestKey.publish(position.revision(), digest, encryption.enabled(), key);
     }
 
     private EncryptionHeader encryptionHeader(Draft draft) {
@@ -157,32 +171,22 @@ final class SegmentWriter {
 
     /// @return the uncompressed size of the body
     private long writeBody(
-            FileChannel source,
-            long from,
-            long to,
-            List<LeaseGrant> leases,
-            FileChannel file,
-            CRC32C sum)
+            FileChannel source, long from, long to, Draft draft, FileChannel file, CRC32C sum)
             throws IOException {
         try (var out =
                 new BufferedOutputStream(
                         new Unclosed(Channels.newOutputStream(file)), BUFFER_BYTES)) {
             if (!encryption.enabled()) {
-                return compress(source, from, to, leases, out, sum);
+                return compress(source, from, to, draft, out, sum);
             }
             try (var encrypted = encryption.recipients().encrypt(out)) {
-                return compress(source, from, to, leases, encrypted, sum);
+                return compress(source, from, to, draft, encrypted, sum);
             }
         }
     }
 
     private long compress(
-            FileChannel source,
-            long from,
-            long to,
-            List<LeaseGrant> leases,
-            OutputStream out,
-            CRC32C sum)
+            FileChannel source, long from, long to, Draft draft, OutputStream out, CRC32C sum)
             throws IOException {
         try (var compressed = new ZstdOutputStream(new Unclosed(out), COMPRESSION_LEVEL)) {
             compressed.setChecksum(true);
@@ -190,6 +194,10 @@ final class SegmentWriter {
             if (encryption.enabled()) {
                 body.writeByte(SegmentFormat.CHAIN_KEY);
                 body.write(encryption.key().bytes());
+            }
+            if (draft.digestBefore().isPresent()) {
+                body.writeByte(SegmentFormat.DIGEST);
+                body.writeLong(draft.digestBefore().getAsLong());
             }
             var buffer = ByteBuffer.allocate(BUFFER_BYTES);
             for (long at = from; at < to; ) {
@@ -203,7 +211,7 @@ final class SegmentWriter {
                 sum.update(buffer.array(), 0, read);
                 at += read;
             }
-            for (var grant : leases) {
+            for (var grant : draft.leases()) {
                 body.writeByte(SegmentFormat.LEASE);
                 body.writeLong(grant.lease());
                 body.writeLong(grant.seconds().orElse(0));
@@ -213,7 +221,8 @@ final class SegmentWriter {
             body.flush();
             return (encryption.enabled() ? 1 + ChainKey.BYTES : 0)
                     + (to - from)
-                    + leases.size() * (1L + 3 * Long.BYTES)
+                    + (draft.digestBefore().isPresent() ? 1 + Long.BYTES : 0)
+                    + draft.leases().size() * (1L + 3 * Long.BYTES)
                     + 1;
         }
     }

@@ -57,6 +57,24 @@ public final class LongTable implements AutoCloseable {
         }
     }
 
+    /// Removes a key if it is present.
+    void remove(long key) {
+        long hole = find(key);
+        if (at(hole, 0) == EMPTY) {
+            return;
+        }
+        // A search stops at an empty slot, so the keys that were displaced past it move back.
+        for (long slot = (hole + 1) & mask; at(slot, 0) != EMPTY; slot = (slot + 1) & mask) {
+            long displacement = (slot - at(slot, 0)) & mask;
+            if (displacement >= ((slot - hole) & mask)) {
+                set(hole, at(slot, 0), at(slot, 1));
+                hole = slot;
+            }
+        }
+        set(hole, EMPTY, 0);
+        size--;
+    }
+
     public void forEach(Visitor visitor) throws SnapshotException {
         for (long i = 0; i <= mask; i++) {
             if (at(i, 0) != EMPTY) {

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
 import dev.quorate.backup.repository.AgeTestKeys;
@@ -201,7 +203,11 @@ class EncryptedSegmentTest {
                                         seal.beforeLast(),
                                         seal.samples(),
                                         seal.recipients())),
-                        KEY.verifyingKey());
+                        KEY.verifyingKey(),
+                        new Segment.Keyspace(
+                                PublishedDigest.NONE,
+                                PublishedDigest.NONE,
+                                new WriterId("0a0b0c0d", "ops1")));
         var footer = SegmentFooter.encode(lie, footerAt, KEY);
         System.arraycopy(footer, 0, body, (int) footerAt, footer.length);
 

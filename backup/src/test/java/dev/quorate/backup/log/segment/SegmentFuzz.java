@@ -6,6 +6,8 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.AgeTestKeys;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
@@ -255,7 +257,11 @@ public final class SegmentFuzz {
                         body.length,
                         START.hash(),
                         Optional.empty(),
-                        KEY.verifyingKey());
+                        KEY.verifyingKey(),
+                        new Segment.Keyspace(
+                                PublishedDigest.NONE,
+                                PublishedDigest.NONE,
+                                new WriterId("0a0b0c0d", "ops1")));
         long footerAt = (long) header(draft, 0).length + packed.size();
         int footerBytes = SegmentFooter.encode(draft, footerAt, KEY).length;
         var object = ByteBuffer.allocate((int) footerAt + footerBytes);

@@ -256,7 +256,9 @@ class SegmentTest {
                                 List.of(),
                                 Segments.NOON,
                                 Segments.NOON,
-                                Segments.FOOTER_DATA);
+                                Segments.FOOTER_DATA,
+                                OptionalLong.empty(),
+                                OptionalLong.empty());
                 sealed =
                         new SegmentWriter(directory, KEY, SegmentEncryption.NONE)
                                 .write(

@@ -2,6 +2,7 @@ package dev.quorate.backup.log.segment;
 
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 import dev.quorate.manager.spec.value.MemberId;
@@ -22,7 +23,8 @@ public final class Segments {
     public static final ActiveSegment.FooterData FOOTER_DATA =
             new ActiveSegment.FooterData(
                     new AuthState(true, 7),
-                    List.of(new HashKvSample(new MemberId(3), 11, -1, 0x80000001, NOON)));
+                    List.of(new HashKvSample(new MemberId(3), 11, -1, 0x80000001, NOON)),
+                    new WriterId("0a0b0c0d", "ops1"));
 
     private Segments() {}
 

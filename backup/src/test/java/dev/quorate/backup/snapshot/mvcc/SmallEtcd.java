@@ -2,10 +2,12 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import dev.quorate.backup.snapshot.SnapshotBuilder;
 
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 
 /// A model of an etcd store that supports writes, compaction and rollback, and produces snapshots,
 /// changes and hashes like a member.
@@ -68,6 +70,11 @@ public final class SmallEtcd {
         return times.get((int) revision - 1);
     }
 
+    /// Returns the puts that a client can read at a revision, even if that is compacted.
+    public Set<RandomHistory.Change> keysAt(long revision) {
+        return history.newestPuts(revision);
+    }
+
     /// Returns the changes starting at a revision.
     public List<Change> changesFrom(long revision) {
         return history.changes(revision, revision()).stream()
@@ -85,6 +92,10 @@ public final class SmallEtcd {
     /// Returns a complete snapshot, including etcd's trailer.
     public byte[] snapshot() {
         var builder = SnapshotBuilder.empty();
+        builder.record(
+                "meta",
+                "consistent_index",
+                ByteBuffer.allocate(Long.BYTES).putLong(revision()).array());
         if (compactRevision > 0) {
             builder.compacted(compactRevision, compactRevision);
         }

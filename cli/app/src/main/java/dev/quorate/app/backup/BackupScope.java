@@ -7,8 +7,15 @@ import dev.quorate.app.AppContext;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.history.BranchSelector;
+import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.LiveContent;
+import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.backup.inspect.KeyHistory;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.inspect.Timeline;
@@ -52,7 +59,8 @@ public record BackupScope(
         Optional<VerifyingKey> signer,
         boolean verified,
         ManagerState managerState,
-        AgeIdentities identities)
+        AgeIdentities identities,
+        HistoryChoice choice)
         implements AutoCloseable {
     /// The remedy for a key that is not trusted.
     public static final String TRUST_REMEDY =
@@ -120,7 +128,8 @@ public record BackupScope(
                 Optional.of(cluster.pki().signer().verifyingKey()),
                 true,
                 managerState,
-                AgeIdentities.NONE);
+                AgeIdentities.NONE,
+                HistoryChoice.NONE);
     }
 
     private static BackupScope openStoreOnly(
@@ -145,7 +154,8 @@ public record BackupScope(
                 signer,
                 false,
                 managerState,
-                AgeIdentities.NONE);
+                AgeIdentities.NONE,
+                HistoryChoice.NONE);
     }
 
     private static OperatorException unknown(
@@ -177,7 +187,21 @@ public record BackupScope(
                 signer,
                 verified,
                 managerState,
-                keys);
+                keys,
+                choice);
+    }
+
+    public BackupScope choosing(HistoryChoice other) {
+        return new BackupScope(
+                address,
+                store,
+                repository,
+                cluster,
+                signer,
+                verified,
+                managerState,
+                identities,
+                other);
     }
 
     /// Returns a scope that trusts the keys with these fingerprints in place of the cluster's own,
@@ -206,7 +230,8 @@ public record BackupScope(
                     Optional.of(key),
                     true,
                     managerState,
-                    identities);
+                    identities,
+                    choice);
         } catch (IOException | RuntimeException failed) {
             close();
             throw failed;
@@ -301,23 +326,60 @@ public record BackupScope(
         return repository.log(requireSigner()).withIdentities(identities);
     }
 
-    /// Opens the key history of the archive and the snapshots.
-    public KeyHistory history(TransferListener listener) throws IOException {
-        var log = log();
-        var catalog = log.catalog();
-        var key = requireSigner();
-        return new KeyHistory(
-                repository,
-                log,
-                catalog,
+    /// Lists everything in the repository, which may hold several branches.
+    public StoredHistory allBranches() throws IOException {
+        return StoredHistory.read(repository, log(), requireSigner())
+                .withMismatchAllowed(choice.mismatchAllowed());
+    }
+
+    /// Returns the branches, including those that no daemon has recorded yet.
+    public Branches branches() throws IOException {
+        return Branches.of(allBranches()).withUnrecorded(new UnrecordedForks(log(), this::scratch));
+    }
+
+    /// Selects the branch to read; see [BranchSelector].
+    ///
+    /// @param target the lineage that the operator has named
+    public BranchSelector.Selection select(StoredHistory all, Optional<LineageId> target)
+            throws IOException, InterruptedException {
+        return new BranchSelector(
+                        all, new UnrecordedForks(log(), this::scratch), liveContent(), ownLineage())
+                .select(choice.branch(), target);
+    }
+
+    /// Returns the lineage that this manager wrote to last.
+    public Optional<LineageId> ownLineage() throws IOException {
+        return cluster.isEmpty()
+                ? Optional.empty()
+                : new OwnHistory(cluster.get().state(), cluster.get().backupStore().identity())
+                        .lastLineage();
+    }
+
+    /// Returns the data of the running cluster, which is contacted only for a comparison.
+    public LiveContent liveContent() throws IOException {
+        if (cluster.isEmpty() || cluster.get().record().state() != State.ACTIVE) {
+            return LiveContent.UNAVAILABLE;
+        }
+        return LiveContent.of(cluster.get());
+    }
+
+    /// Opens the key history of the selected branch.
+    public KeyHistory history(TransferListener listener) throws IOException, InterruptedException {
+        return history(select(allBranches(), Optional.empty()).history(), listener);
+    }
+
+    /// Opens the key history of a branch. Snapshots replace the segments that they have
+    /// contradicted.
+    public KeyHistory history(StoredHistory branch, TransferListener listener) throws IOException {
+        var catalog = branch.log().withoutMismatches();
+        var timeline =
                 Timeline.of(
-                        catalog(),
+                        branch.backups(),
                         catalog,
-                        repository.lineages(key).manifests(),
-                        key,
-                        Instant.now()),
-                scratch(),
-                listener);
+                        branch.lineages().manifests(),
+                        branch.trusted(),
+                        Instant.now());
+        return new KeyHistory(repository, log(), catalog, timeline, scratch(), listener);
     }
 
     /// Returns the cluster's spec from the state directory, or else the one that was stored with

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -13,16 +14,22 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.history.Branch;
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
@@ -37,6 +44,11 @@ import java.util.Optional;
 /// Creates, lists, inspects, exports and holds the backups of one cluster.
 public record BackupService(InstantSource clock, BackupScope scope) {
     static final String READING = "Reading the backup catalog";
+
+    /// The archiver normally compares a snapshot within a second.
+    private static final Duration COMPARISON_WAIT = Duration.ofSeconds(10);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /// The backups in a store, oldest first.
     public record Listing(List<BackupInfo> items, @JsonIgnore Catalog catalog) {}
@@ -105,8 +117,42 @@ public record BackupService(InstantSource clock, BackupScope scope) {
                     .filter(last -> last.at().equals(captured.manifest().takenAt()))
                     .ifPresent(last -> caveats.add(last.message()));
             warnings.addAll(captured.warnings());
+            if (configured && !awaitComparison(cluster, captured.manifest())) {
+                caveats.add("the daemon has not compared this backup with the archive yet");
+            }
+            mismatchWith(cluster, captured.manifest())
+                    .filter(text -> !warnings.contains(text))
+                    .ifPresent(warnings::add);
             return new Created(BackupInfo.of(backup, scope), warnings, caveats);
         }
+    }
+
+    /// Waits until a running archiver has recorded its comparison with a snapshot.
+    ///
+    /// @return false on timeout
+    private static boolean awaitComparison(Cluster cluster, Manifest snapshot)
+            throws IOException, InterruptedException {
+        if (snapshot.source().archivedRevision().isEmpty() || snapshot.keyspace().disputed()) {
+            return true;
+        }
+        var own = new OwnHistory(cluster.state(), cluster.backupStore().identity());
+        return Deadline.after(COMPARISON_WAIT)
+                .await(
+                        POLL_INTERVAL,
+                        () ->
+                                own.isCompared(snapshot.id())
+                                        || mismatchWith(cluster, snapshot).isPresent());
+    }
+
+    private static Optional<String> mismatchWith(Cluster cluster, Manifest snapshot)
+            throws IOException {
+        return HistoryFindings.read(cluster.state()).stream()
+                .flatMap(findings -> findings.mismatches().stream())
+                .filter(mismatch ->
+                        mismatch.last() >= snapshot.revision()
+                                && !mismatch.at().isBefore(snapshot.takenAt()))
+                .map(HistoryFindings.Mismatch::text)
+                .findFirst();
     }
 
     /// Returns the newest backup that is verified, trusted and not suspect.
@@ -235,9 +281,69 @@ public record BackupService(InstantSource clock, BackupScope scope) {
     /// Returns the revisions that can be restored from the store.
     public WindowInfo window(ProgressListener progress) throws IOException {
         try (var _ = progress.task(READING)) {
-            var log = scope.log().catalog();
-            return WindowInfo.of(
-                    RecoveryWindow.of(scope.catalog(), log, scope.requireSigner()), log);
+            return WindowInfo.of(scope.branches(), scope.ownLineage());
+        }
+    }
+
+    /// The branch that restores and retention use, and those that they leave alone.
+    public record Choice(
+            WindowInfo.BranchInfo chosen,
+            List<WindowInfo.BranchInfo> abandoned,
+            @JsonIgnore BranchChoice record) {}
+
+    /// Plans the choice of one branch of a fork.
+    ///
+    /// @throws OperatorException [ErrorCode#USAGE] if no fork has such a branch
+    public Choice planChoice(String id, Caller caller) throws IOException {
+        scope.requireOwnership();
+        var branches = scope.branches();
+        if (!branches.all().stream().allMatch(Branch::recorded)) {
+            throw ErrorCode.HISTORY_FORKED.error(
+                    "cannot choose a branch yet: no backup has recorded the fork",
+                    "Nothing was changed. Restores can select a branch with --branch.",
+                    "quorate backup now -c %1$s  # a running daemon records it within a minute\nquorate backup window -c %1$s"
+                            .formatted(scope.name()));
+        }
+        var branch = branches.named(id);
+        if (branches.rivalsOf(branch).isEmpty()) {
+            throw ErrorCode.USAGE.error(
+                    "lineage %s has not forked, so there is nothing to choose".formatted(id),
+                    "Nothing was changed.",
+                    "quorate backup window -c " + scope.name());
+        }
+        var own = scope.ownLineage();
+        return new Choice(
+                WindowInfo.BranchInfo.of(branch, branches, own),
+                branches.rivalsOf(branch).stream()
+                        .map(rival -> WindowInfo.BranchInfo.of(rival, branches, own))
+                        .toList(),
+                branches.choose(branch, caller.user(), clock.instant()));
+    }
+
+    /// Records a choice in the store, where every manager finds it.
+    public void choose(Choice choice) throws IOException, InterruptedException {
+        var cluster = scope.requireOwnership();
+        var record = choice.record();
+        if (!scope.repository().record(record, cluster.pki().signer())) {
+            throw ErrorCode.CONFLICT.error(
+                    "another choice of a branch was recorded in the meantime",
+                    "This choice was not recorded.",
+                    "quorate backup window -c " + scope.name());
+        }
+        cluster.state()
+                .append(
+                        ClusterEvent.of(
+                                record.at(),
+                                "lineage",
+                                "branch %s of the backups was chosen".formatted(record.chosen()),
+                                record.user()));
+        if (scope.isConfiguredStore()) {
+            var listedAt = clock.instant();
+            HistoryFindings.update(
+                    new OwnHistory(cluster.state(), scope.address().identity()),
+                    scope.allBranches(),
+                    listedAt,
+                    clock);
         }
     }
 }

@@ -120,19 +120,18 @@ public record PruneService(InstantSource clock, BackupScope scope) {
                                 caller.user(),
                                 lockTimeout);
                 var _ = progress.task("Removing expired backups and segments")) {
-            var pruner = pruner(plan.policy());
-            // A removal from another store must not excuse the loss of that backup in this one.
-            var own = scope.address().identity().equals(cluster.backupStore().identity());
             return plan.result(
-                    false,
-                    (own ? pruner.recordingIn(cluster.state()) : pruner)
-                            .executeConfirmed(plan.details(), lock::check));
+                    false, pruner(plan.policy()).executeConfirmed(plan.details(), lock::check));
         }
     }
 
     private Pruner pruner(RetentionPolicy policy) throws IOException {
         var cluster = scope.cluster().orElseThrow();
-        return new Pruner(scope.repository(), scope.log(), cluster.pki().signer(), policy, clock)
-                .thinningIn(cluster.state().scratch());
+        var pruner =
+                new Pruner(scope.repository(), scope.log(), cluster.pki().signer(), policy, clock)
+                        .thinningIn(cluster.state().scratch());
+        // A removal from another store must not excuse the loss of that backup in this one.
+        var own = scope.address().identity().equals(cluster.backupStore().identity());
+        return own ? pruner.recordingIn(cluster.state()) : pruner;
     }
 }

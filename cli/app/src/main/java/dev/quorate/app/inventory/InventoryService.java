@@ -3,6 +3,10 @@ package dev.quorate.app.inventory;
 import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.StoreInventory;
@@ -17,6 +21,7 @@ import dev.quorate.restore.plan.RestoreChain;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /// Lists the backup store of a cluster, and finds the objects that were deleted outside Quorate.
@@ -42,8 +47,12 @@ public record InventoryService(ManagerState managerState, Cluster cluster, Insta
             // Take the time first: objects that are uploaded during the listing may be missing from
             // it.
             var listedAt = clock.instant();
-            var catalog = opened.repository().catalog();
-            var log = opened.log(cluster).catalog();
+            var all = StoredHistory.read(opened.repository(), opened.log(cluster), key);
+            var own = new OwnHistory(cluster.state(), opened.address().identity());
+            HistoryFindings.update(own, all, listedAt, clock);
+            var history = Branches.of(all).seenFrom(own.lastLineage());
+            var catalog = history.backups();
+            var log = history.log();
             var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
             // An external cluster is restored to a file.
             int members = cluster.spec().managed().map(ManagedSpec::members).orElse(0);
@@ -54,7 +63,7 @@ public record InventoryService(ManagerState managerState, Cluster cluster, Insta
             RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());
             StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
-            return baseline.compare(opened.store(), catalog, log, key, listedAt);
+            return baseline.compare(opened.store(), all.backups(), all.log(), key, listedAt);
         }
     }
 
@@ -87,10 +96,24 @@ public record InventoryService(ManagerState managerState, Cluster cluster, Insta
         return CurrentLineage.read(cluster.state()).filter(lineage -> lineage.lost().isPresent());
     }
 
+    /// Returns the mismatches in the last scan that no operator has accepted.
+    public List<HistoryFindings.Mismatch> openMismatches() throws IOException {
+        var findings = findings();
+        return findings.isPresent() ? findings.get().openMismatches(cluster.state()) : List.of();
+    }
+
+    private Optional<HistoryFindings> findings() throws IOException {
+        return HistoryFindings.read(cluster.state());
+    }
+
     public void acceptLoss(StoreInventory scanned, Optional<CurrentLineage> history)
             throws IOException {
         if (history.isPresent()) {
             history.get().accept(cluster.state());
+        }
+        var findings = findings();
+        if (findings.isPresent()) {
+            findings.get().acceptMismatches(cluster.state());
         }
         scanned.acceptLoss(cluster.state());
     }

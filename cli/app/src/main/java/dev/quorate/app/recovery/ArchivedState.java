@@ -7,8 +7,11 @@ import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.history.LiveContent;
+import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.log.segment.EncryptionHeader;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -47,9 +50,11 @@ record ArchivedState(
             var now = etcd.revision(endpoint, CALL_TIMEOUT);
             var incarnation = cluster.record().incarnation();
             return find(
-                    scope.repository()
-                            .lineages(scope.requireTrust())
-                            .serving(LineageId.of(now.clusterId(), incarnation), incarnation),
+                    new OwnHistory(cluster.state(), scope.address().identity())
+                            .lineage(
+                                    scope.repository().lineages(scope.requireTrust()),
+                                    LineageId.of(now.clusterId(), incarnation),
+                                    incarnation),
                     now.revision(),
                     etcd.auth(endpoint, CALL_TIMEOUT));
         } catch (EtcdException unanswered) {
@@ -68,7 +73,8 @@ record ArchivedState(
                         .filter(backup -> backup.selectable(scope.requireTrust()))
                         .filter(backup -> backup.manifest().auth().equals(users))
                         .filter(backup -> backup.manifest().revision() <= revision);
-        // Only an archiver notices that an owner has replaced the history of an external cluster.
+        // Without an archiver, a new snapshot is the only check of the lineage of an external
+        // cluster.
         if (base.isEmpty() || (cluster.isExternal() && !streaming(lineage))) {
             return Optional.empty();
         }
@@ -79,7 +85,15 @@ record ArchivedState(
         var chain =
                 new RestorableCatalog(catalog, scope.log().catalog(), scope.trustedKey())
                         .from(base.get(), revision);
-        return chain.isPresent() && usable(chain.get()) ? chain : Optional.empty();
+        return chain.isPresent() && usable(chain.get()) && matchesCluster(chain.get())
+                ? chain
+                : Optional.empty();
+    }
+
+    /// Compares the end of the last segment, which a busy cluster may have written after the
+    /// revision.
+    private boolean matchesCluster(RestoreChain chain) throws InterruptedException {
+        return LiveContent.of(cluster).compare(chain.lastState()) == Agreement.SAME;
     }
 
     private boolean streaming(LineageId lineage) throws IOException {

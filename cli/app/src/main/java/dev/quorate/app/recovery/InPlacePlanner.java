@@ -5,6 +5,7 @@ import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.HistoryChoice;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
@@ -61,6 +62,7 @@ public final class InPlacePlanner implements Closeable {
             Optional<StoreAddress> store,
             AgeIdentities identities,
             List<String> trust,
+            HistoryChoice history,
             boolean skipUnreachable,
             Optional<Path> specFile,
             String command,
@@ -69,6 +71,7 @@ public final class InPlacePlanner implements Closeable {
         BackupScope openBackups(AppContext app, String name) throws IOException {
             return BackupScope.openForReading(app, name, store)
                     .withIdentities(identities)
+                    .choosing(history)
                     .trusting(trust);
         }
     }

@@ -4,6 +4,7 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.HistoryChoice;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.RolloutService;
 import dev.quorate.app.cluster.Timeouts;
@@ -53,6 +54,7 @@ public record InPlaceService(
                         Optional.empty(),
                         AgeIdentities.NONE,
                         List.of(),
+                        HistoryChoice.NONE,
                         false,
                         Optional.empty(),
                         "restore run -c %s --latest --in-place".formatted(spec.name()),

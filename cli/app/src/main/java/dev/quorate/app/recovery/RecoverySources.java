@@ -5,13 +5,11 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.recovery.RecoverySource.Point;
 import dev.quorate.app.status.DataComparison;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
@@ -19,7 +17,6 @@ import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.replace.SourceChoice;
 import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -113,7 +110,7 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
             var members = survivors.lineage(state.incarnation());
             var backups =
                     attempt(
-                            () -> backups(store, members),
+                            () -> backups(members),
                             failed ->
                                     RecoverySource.unusable(
                                             RecoverySource.BACKUP,
@@ -197,16 +194,15 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
     /// have the lineages of several clusters.
     ///
     /// @param members the lineage of the members' data, if any was readable
-    private RecoverySource backups(Optional<StoreAddress> store, Optional<LineageId> members)
-            throws IOException {
-        try (var scope =
-                        BackupScope.openForReading(cluster.app(), cluster.handle().name(), store)
-                                .trusting(cluster.options().trust());
+    private RecoverySource backups(Optional<LineageId> members)
+            throws IOException, InterruptedException {
+        try (var scope = cluster.options().openBackups(cluster.app(), cluster.handle().name());
                 var _ = cluster.progress().task("Reading the backup store")) {
-            var key = scope.trustedKey().orElseThrow();
+
             var location = scope.address().toString();
-            var catalog = scope.catalog();
-            var lineages = scope.repository().lineages(key);
+            var all = scope.allBranches();
+            var catalog = all.backups();
+            var history = scope.select(all, Optional.empty()).history();
             var own =
                     members.or(() ->
                                     catalog.backups().reversed().stream()
@@ -221,7 +217,7 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                                             .map(backup -> backup.lineage())
                                             .filter(lineage -> lineage.isOf(state.incarnation()))
                                             .findFirst())
-                            .map(lineages::current);
+                            .map(history::lastDescendant);
             // A daemon may have taken a restored StatefulSet for a successor of the old data.
             long restoredFrom =
                     cluster.record()
@@ -230,7 +226,7 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
                             .map(InPlace::served)
                             .orElse(Long.MAX_VALUE);
             var end =
-                    RecoveryWindow.of(catalog, scope.log().catalog(), key).newest().stream()
+                    history.window().newest().stream()
                             .filter(range -> own.equals(Optional.of(range.lineage())))
                             .filter(range -> range.last() < restoredFrom)
                             .findFirst();

@@ -44,7 +44,7 @@ public record DrillService(AppContext app, BackupScope scope) {
     /// Plans a drill of a cluster in the state directory.
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, app.clock(), progress);
+        var sources = RestoreSources.of(scope, target, app.clock(), progress);
         var point = sources.resolve(target).orThrow();
         var options =
                 new RebuildOptions(

@@ -109,7 +109,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
             Optional<ObjectDecoder> decoder,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, app.clock(), progress);
+        var sources = RestoreSources.of(scope, target, app.clock(), progress);
         try (var _ = scope.repository().reuse().open();
                 var transfer = progress.transfer()) {
             var point = sources.resolve(target, decoder).orThrow();

@@ -7,6 +7,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.Revisions;
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -58,7 +59,8 @@ public sealed interface RestorePreview {
                 Optional<ManagedSpec> spec,
                 RestoreRates.Estimate estimate,
                 Optional<RestoreContents> contents,
-                Optional<InspectionSkipped> skipped) {
+                Optional<InspectionSkipped> skipped,
+                Agreement cluster) {
             var point = plan.point();
             var chain = point.chain();
             var manifest = chain.base().manifest();
@@ -68,7 +70,7 @@ public sealed interface RestorePreview {
                     manifest.revision() == point.revision()
                             ? notAfter.or(() -> Optional.of(manifest.takenAt()))
                             : notAfter;
-            var lost = Lost.of(point);
+            var lost = Lost.of(point, cluster);
             var next =
                     lost.fromRevision()
                             .filter(_ -> lost.events().isPresent())
@@ -171,20 +173,29 @@ public sealed interface RestorePreview {
     record Estimate(@JsonUnwrapped PhaseTimes phases, boolean firstGuess) {}
 
     /// The changes that are not restored; see [RestorePoint.DataLoss].
+    ///
+    /// @param live whether the running cluster confirmed the last revision or, if nothing is lost,
+    ///   the data
+    /// @param clusterDiffers whether the running cluster has another history
     record Lost(
             Optional<Long> fromRevision,
             Optional<Long> toRevision,
             Optional<Long> events,
             boolean live,
+            boolean clusterDiffers,
             List<String> laterLineages) {
-        static Lost of(RestorePoint point) {
+        static Lost of(RestorePoint point, Agreement cluster) {
             var lost = point.lost();
             var last = Optional.of(lost.last()).filter(revision -> revision > point.revision());
+            boolean confirmed =
+                    cluster == Agreement.SAME
+                            || (cluster == Agreement.UNKNOWN && last.isPresent() && lost.live());
             return new Lost(
                     last.map(_ -> point.revision() + 1),
                     last,
-                    lost.events(),
-                    lost.live(),
+                    cluster == Agreement.DIFFERENT ? Optional.empty() : lost.events(),
+                    confirmed,
+                    cluster == Agreement.DIFFERENT,
                     lost.later().stream().map(LineageId::text).toList());
         }
 
@@ -201,9 +212,13 @@ public sealed interface RestorePreview {
                                             : ", possibly more")));
             laterLineages.forEach(
                     lineage -> parts.add("all changes in the later lineage " + lineage));
+            if (clusterDiffers) {
+                parts.add(
+                        "unknown: the running cluster has different data than this restore point");
+            }
             if (parts.isEmpty()) {
                 return live
-                        ? "none: the running cluster is at this revision"
+                        ? "none: the running cluster has the same data"
                         : "none recorded, but not confirmed by a running cluster";
             }
             return String.join("; ", parts);

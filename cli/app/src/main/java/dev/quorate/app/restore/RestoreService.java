@@ -14,6 +14,7 @@ import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.app.restore.RestoreRequest.ToFile;
 import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
@@ -49,7 +50,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
     public RestorePreview preview(
             RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, app.clock(), progress);
+        var sources = RestoreSources.of(scope, request.target(), app.clock(), progress);
         var resolution = sources.resolve(request.target());
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(request.target(), unreachable);
@@ -84,14 +85,21 @@ public record RestoreService(AppContext app, BackupScope scope) {
     /// Like [#preview], but has no destination and never downloads a snapshot to summarize it.
     public RestorePreview outline(RestoreTarget target) throws IOException, InterruptedException {
         var request = new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
-        var sources = RestoreSources.of(scope, app.clock(), ProgressListener.NONE);
+        var sources =
+                RestoreSources.of(scope, request.target(), app.clock(), ProgressListener.NONE);
         var resolution = sources.resolve(target);
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(target, unreachable);
         }
         var plan = new RestorePlanner(app, request).plan(sources, resolution.orThrow());
         return describe(
-                request, sources, plan, Optional.empty(), Optional.empty(), Optional.empty());
+                request,
+                sources,
+                plan,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Agreement.UNKNOWN);
     }
 
     /// Returns a name for the replacement of the source: its own if it was destroyed, or else an
@@ -125,7 +133,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
     /// @param lockTimeout how long to wait for another command that is creating the same cluster
     public Plan plan(RestoreRequest request, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, app.clock(), progress);
+        var sources = RestoreSources.of(scope, request.target(), app.clock(), progress);
         return switch (request.destination()) {
             case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
             case ToFile(var file) -> planFile(request, sources, file);
@@ -202,6 +210,26 @@ public record RestoreService(AppContext app, BackupScope scope) {
             Optional<ManagedSpec> spec,
             Optional<RestoreContents> contents,
             Optional<InspectionSkipped> skipped)
+            throws IOException, InterruptedException {
+        return describe(
+                request,
+                sources,
+                plan,
+                spec,
+                contents,
+                skipped,
+                sources.compareWithCluster(plan.point()));
+    }
+
+    /// @param running whether the running cluster has the data of the restore point
+    private RestorePreview.Reachable describe(
+            RestoreRequest request,
+            RestoreSources sources,
+            RestorePlan plan,
+            Optional<ManagedSpec> spec,
+            Optional<RestoreContents> contents,
+            Optional<InspectionSkipped> skipped,
+            Agreement running)
             throws IOException {
         var source = sources.spec();
         // Without a destination, the estimate is for a replacement of the same size.
@@ -217,7 +245,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
                 RestoreRates.read(scope.managerState().root())
                         .estimate(plan.point().chain(), scope.address().toString(), members);
         return RestorePreview.Reachable.of(
-                request, plan, members, source, spec, estimate, contents, skipped);
+                request, plan, members, source, spec, estimate, contents, skipped, running);
     }
 
     /// Runs the restore.

@@ -8,9 +8,13 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.history.BranchSelector;
+import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.log.ChangeLog;
@@ -58,6 +62,11 @@ public final class RestoreSources implements SnapshotHistorySearch {
     private final ChangeLog log;
     private final Optional<LiveRevision> live;
 
+    private final BranchSelector.Selection branch;
+
+    /// The highest revision in any branch.
+    private final long highestStored;
+
     /// Why newer backups may have a signer that is not trusted.
     private final Optional<String> replaced;
 
@@ -65,47 +74,97 @@ public final class RestoreSources implements SnapshotHistorySearch {
 
     private RestoreSources(
             BackupScope scope,
+            BranchSelector.Selection branch,
+            long highestStored,
             RestorableCatalog catalog,
             ChangeLog log,
             Optional<LiveRevision> live,
             Optional<String> replaced) {
         this.replaced = replaced;
         this.scope = scope;
+        this.branch = branch;
+        this.highestStored = highestStored;
         this.catalog = catalog;
         this.log = log;
         this.live = live;
     }
 
-    static RestoreSources of(BackupScope scope, InstantSource clock, ProgressListener progress)
+    static RestoreSources of(
+            BackupScope scope, RestoreTarget target, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var _ = progress.task("Reading the backup store and the cluster")) {
-            return read(scope, clock, progress);
+            return read(scope, target, clock, progress);
         }
     }
 
     private static RestoreSources read(
-            BackupScope scope, InstantSource clock, ProgressListener progress)
+            BackupScope scope, RestoreTarget target, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
         // Read before the backup store, because a running archiver advances it.
         var highest = scope.highWatermark();
         var repository = scope.repository();
         var key = scope.requireTrust();
-        var backups = repository.catalog();
+        var all = scope.allBranches();
         var replaced = repository.successions().replacement(key).map(Replacement::text);
         replaced.ifPresent(text ->
                 progress.warning(
                         "%s; to use its newer backups, pass the fingerprint that it printed with --trust"
                                 .formatted(text)));
         var log = scope.log();
-        var segments = log.catalog();
+        var branch = select(scope, all, target);
+        var history = branch.history();
         var live = live(scope, clock);
         return new RestoreSources(
                 scope,
+                branch,
+                new RestorableCatalog(all.backups(), all.log(), Optional.of(key)).highestRevision(),
                 new RestorableCatalog(
-                        backups, segments, Optional.of(key), highest, pendingSegments(scope, live)),
+                        history.backups(),
+                        history.log(),
+                        Optional.of(key),
+                        highest.within(history, all),
+                        pendingSegments(scope, live)),
                 log,
                 live,
                 replaced);
+    }
+
+    /// A snapshot alone is always restorable, so it needs no branch.
+    private static BranchSelector.Selection select(
+            BackupScope scope, StoredHistory all, RestoreTarget target)
+            throws IOException, InterruptedException {
+        return switch (target) {
+            case RestoreTarget.Snapshot _, RestoreTarget.File _ ->
+                    new BranchSelector.Selection(all, Optional.empty());
+            case RestoreTarget.Revision revision -> scope.select(all, revision.lineage());
+            case RestoreTarget.Latest _, RestoreTarget.Time _, RestoreTarget.BeforeDelete _ ->
+                    scope.select(all, Optional.empty());
+        };
+    }
+
+    /// Compares the running cluster with a point that has no later revisions. Equal revisions do
+    /// not mean equal data.
+    Agreement compareWithCluster(RestorePoint point) throws IOException, InterruptedException {
+        if (point.lost().live() && branch.explanation().isPresent() && isOtherBranch()) {
+            return Agreement.DIFFERENT;
+        }
+        if (!point.lost().live() || point.lost().last() > point.revision()) {
+            return Agreement.UNKNOWN;
+        }
+        if (live.orElseThrow().revision() < point.revision()) {
+            return Agreement.DIFFERENT;
+        }
+        return scope.liveContent().compare(point.chain().lastState());
+    }
+
+    /// If a compaction prevents the comparison, this manager's lineage is taken for the cluster's.
+    private boolean isOtherBranch() throws IOException, InterruptedException {
+        var end = catalog.newest().orElseThrow().lastState();
+        var agreement = scope.liveContent().compare(end);
+        if (agreement == Agreement.UNKNOWN) {
+            return scope.ownLineage().filter(own -> !own.equals(end.lineage())).isPresent();
+        }
+        return agreement == Agreement.DIFFERENT;
     }
 
     /// Ignores pending segments while the cluster has quorum, because there are always some.
@@ -143,7 +202,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
     /// Returns the highest known revision that clients may have seen.
     public long highestRevision() throws IOException {
         return Math.max(
-                Math.max(catalog.highestRevision(), live.map(LiveRevision::revision).orElse(0L)),
+                Math.max(highestStored, live.map(LiveRevision::revision).orElse(0L)),
                 RelatedClusters.of(scope.managerState(), scope.name()).highestRevision());
     }
 
@@ -157,6 +216,23 @@ public final class RestoreSources implements SnapshotHistorySearch {
     }
 
     Resolution resolve(RestoreTarget target, Optional<ObjectDecoder> decoder)
+            throws IOException, InterruptedException {
+        var resolution = resolveInBranch(target, decoder);
+        if (!(resolution instanceof Resolution.Chosen(var point))) {
+            return resolution;
+        }
+        var explanation = branch.explanation();
+        if (target instanceof RestoreTarget.Snapshot
+                && !Branches.of(branch.history()).commonBackups().contains(point.chain().base())) {
+            explanation =
+                    Optional.of(
+                            "The backups have forked. This one is in lineage %s, which no operator has chosen, and may hold the data of a clone or of an emptied member."
+                                    .formatted(point.lineage()));
+        }
+        return new Resolution.Chosen(explanation.map(point::explainedBy).orElse(point));
+    }
+
+    private Resolution resolveInBranch(RestoreTarget target, Optional<ObjectDecoder> decoder)
             throws IOException, InterruptedException {
         var resolution = resolveOrNameOtherStore(target);
         if (target instanceof RestoreTarget.Latest
@@ -179,7 +255,9 @@ public final class RestoreSources implements SnapshotHistorySearch {
                 || objects.key(key).isEmpty()) {
             return resolution;
         }
-        var search = new ObjectDeletionSearch(scope.history(TransferListener.none()), objects);
+        var search =
+                new ObjectDeletionSearch(
+                        scope.history(branch.history(), TransferListener.none()), objects);
         var start = search.start(key, point.lineage(), point.revision());
         // The resolver's first sentence names the revision at which the key was removed.
         var explanation =
@@ -270,7 +348,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
 
     @Override
     public List<LineageManifest> origins() throws IOException {
-        return scope.repository().lineages(scope.requireTrust()).manifests();
+        return branch.history().lineages().manifests();
     }
 
     @Override

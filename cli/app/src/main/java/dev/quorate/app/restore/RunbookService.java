@@ -6,7 +6,9 @@ import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.DrillRecords;
-import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.history.Branch;
+import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
@@ -22,12 +24,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /// Generates the disaster recovery runbook of a cluster.
 public record RunbookService(AppContext app) {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+    private static final String MINORITY_WARNING =
+            "**This runbook lists only a minority of the known members, whose data is not the"
+                + " cluster's.** Stop etcd on those members, start the others, and generate the"
+                + " runbook again. Restore with the steps below only if the other members are lost"
+                + " and can never start, or two clusters will serve.";
 
     /// A runbook in Markdown.
     ///
@@ -61,8 +69,18 @@ public record RunbookService(AppContext app) {
                             backups,
                             BuildVersion.read(),
                             now);
-            return new Result(Runbook.lines(facts), backups.problem());
+            var lines = new ArrayList<>(Runbook.lines(facts));
+            if (followsMinority(cluster)) {
+                lines.addAll(1, List.of("", MINORITY_WARNING));
+            }
+            return new Result(lines, backups.problem());
         }
+    }
+
+    private static boolean followsMinority(Cluster cluster) throws IOException {
+        return HistoryFindings.read(cluster.state()).stream()
+                .flatMap(findings -> findings.branches().stream())
+                .anyMatch(branch -> branch.own() && branch.standing() == Branch.Standing.MINORITY);
     }
 
     /// Writes the runbook, replacing an existing file. It has no secrets, so the umask applies.
@@ -76,8 +94,9 @@ public record RunbookService(AppContext app) {
     private RunbookFacts.Backups backups(
             Cluster cluster, Optional<StoreAddress> store, VerifyingKey key) throws IOException {
         try (var scope = BackupScope.openForReading(app, cluster.name(), store)) {
-            var catalog = scope.catalog();
-            var window = RecoveryWindow.of(catalog, scope.log().catalog(), key);
+            var history = Branches.of(scope.allBranches()).seenFrom(scope.ownLineage());
+            var catalog = history.backups();
+            var window = history.window();
             return new RunbookFacts.Backups(
                     Optional.of(scope.address()),
                     catalog.backups().stream()

@@ -11,6 +11,7 @@ import dev.quorate.app.backup.BackupContents;
 import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.HistoryChoice;
 import dev.quorate.app.rescue.RescueService;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
@@ -275,7 +276,8 @@ public record SnapshotFileService(AppContext app) {
                             Optional.of(signer.verifyingKey()),
                             true,
                             managerState,
-                            AgeIdentities.NONE),
+                            AgeIdentities.NONE,
+                            HistoryChoice.NONE),
                     directory);
         } catch (Throwable failed) {
             directory.close();

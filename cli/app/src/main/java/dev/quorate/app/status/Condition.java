@@ -43,6 +43,9 @@ public record Condition(
         QUORUM_LOST("QuorumLost", Severity.CRITICAL),
         ALARM("Alarm", Severity.CRITICAL),
         HISTORY_LOST("HistoryLost", Severity.CRITICAL),
+        HISTORY_FORKED("HistoryForked", Severity.CRITICAL),
+        MINORITY_SERVING("MinorityServing", Severity.CRITICAL),
+        ARCHIVE_MISMATCH("ArchiveMismatch", Severity.CRITICAL),
         BACKUPS_MISSING("BackupsMissing", Severity.CRITICAL),
         RPO_MISSED("RpoMissed", Severity.CRITICAL),
         RTO_MISSED("RtoMissed", Severity.CRITICAL),
@@ -126,7 +129,10 @@ public record Condition(
     /// Returns whether backups fail or may not be restorable.
     public boolean concernsBackups() {
         return switch (type) {
-            case BACKUPS_MISSING,
+            case HISTORY_FORKED,
+                    MINORITY_SERVING,
+                    ARCHIVE_MISMATCH,
+                    BACKUPS_MISSING,
                     NO_RESTORE_POINT,
                     RPO_MISSED,
                     STORE_UNREACHABLE,

@@ -11,7 +11,9 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.certs.SigningKey;
@@ -66,7 +68,9 @@ class BackupResultsTest {
                         "test",
                         day(day),
                         day(day),
-                        List.of());
+                        List.of(),
+                        new Manifest.Keyspace(
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
         return new Backup(
                 manifest,
                 new SignatureStatus.Signed(signer.verifyingKey()),
@@ -77,7 +81,7 @@ class BackupResultsTest {
     private static StoreListing listing(List<Gap> gaps, Backup... backups) {
         return StoreListing.of(
                 new Catalog("dev", List.of(backups), List.of(), List.of()),
-                new LogCatalog("dev", List.of(), gaps, List.of()),
+                new LogCatalog("dev", List.of(), gaps, List.of(), List.of(), false),
                 OURS.verifyingKey(),
                 day(9));
     }

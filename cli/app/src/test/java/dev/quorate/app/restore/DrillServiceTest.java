@@ -11,7 +11,9 @@ import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.restore.drill.LatestDrill;
@@ -52,7 +54,9 @@ public class DrillServiceTest {
                     "test",
                     TAKEN,
                     TAKEN,
-                    List.of());
+                    List.of(),
+                    new Manifest.Keyspace(
+                            PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
 
     @TempDir Path directory;
 

@@ -22,6 +22,7 @@ import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
 /// Implements [WatchClient] over gRPC, with one connection per endpoint. Calls are repeated only
@@ -30,9 +31,21 @@ public final class GrpcWatchClient implements WatchClient {
     /// The TTL that etcd returns for an unknown lease (`lease/leasehttp/http.go`, `v3_server.go`).
     private static final long NO_SUCH_LEASE = -1;
 
+    /// About 600,000 deletions with the default heap of the daemon.
+    private static final int WHOLE_BYTES_MAX =
+            (int) Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+
+    private final int wholeBytesMax;
     private final ChannelPool channels;
+    private final AtomicBoolean fragmentsNeeded = new AtomicBoolean();
 
     public GrpcWatchClient(ClientCredentials credentials) {
+        this(credentials, WHOLE_BYTES_MAX);
+    }
+
+    /// @param wholeBytesMax the size above which etcd must split a watch response into fragments
+    public GrpcWatchClient(ClientCredentials credentials, int wholeBytesMax) {
+        this.wholeBytesMax = wholeBytesMax;
         this.channels = new ChannelPool(credentials);
     }
 
@@ -55,10 +68,10 @@ public final class GrpcWatchClient implements WatchClient {
     }
 
     /// etcd checks the token only when it creates the watch, so the watch outlives its token.
-    private static WatchStream open(
+    private WatchStream open(
             Endpoint endpoint, Connection connection, long startRevision, Duration deadline)
             throws EtcdException, StatusException, InterruptedException {
-        var call = new WatchCall(endpoint, connection.channel());
+        var call = new WatchCall(endpoint, connection.channel(), wholeBytesMax, fragmentsNeeded);
         var opened = false;
         try {
             var refusal = call.open(startRevision, deadline);

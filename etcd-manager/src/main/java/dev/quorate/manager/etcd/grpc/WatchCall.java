@@ -16,15 +16,21 @@ import io.grpc.Status;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /// Implements [WatchStream] over gRPC. Messages are decoded on the connection's thread and queued.
 /// The next message is requested only while the queue is small, so memory is bounded in bytes
 /// rather than in messages.
+///
+/// etcd needs time quadratic in the number of events to split a response into fragments
+/// (`server/etcdserver/api/v3rpc/watch.go`, sendFragments, 3.6). A watch therefore asks for them
+/// only after a response was too large, and only until a small one follows.
 final class WatchCall implements WatchStream {
     private static final String CALL = "watch";
 
@@ -40,6 +46,8 @@ final class WatchCall implements WatchStream {
 
     private final Endpoint endpoint;
     private final ClientCall<WatchRequest, WatchResponseDecoder> call;
+    private final AtomicBoolean fragmentsNeeded;
+    private final boolean fragmented;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final ArrayDeque<WatchResponseDecoder> queue = new ArrayDeque<>();
@@ -48,13 +56,26 @@ final class WatchCall implements WatchStream {
     private @Nullable Status ended;
     private Duration openTimeout = Duration.ZERO;
 
-    WatchCall(Endpoint endpoint, Channel channel) {
+    /// Whether etcd is still sending the fragments of a response.
+    private boolean inFragments;
+
+    /// Whether a later revision has arrived in one piece, so that a new watch needs no fragments.
+    private boolean passedOversized;
+
+    private long startRevision;
+
+    /// @param fragmentsNeeded whether to ask for fragments; this watch sets it for the next one
+    WatchCall(
+            Endpoint endpoint, Channel channel, int wholeBytesMax, AtomicBoolean fragmentsNeeded) {
+        this.fragmentsNeeded = fragmentsNeeded;
+        this.fragmented = fragmentsNeeded.get();
         this.endpoint = endpoint;
         // The listener only queues messages, so it can run on the connection's thread.
+        var options = CallOptions.DEFAULT.withExecutor(Runnable::run);
         this.call =
                 channel.newCall(
                         WatchResponseDecoder.METHOD,
-                        CallOptions.DEFAULT.withExecutor(Runnable::run));
+                        fragmented ? options : options.withMaxInboundMessageSize(wholeBytesMax));
     }
 
     /// Sends the request and waits until etcd confirms the watch.
@@ -65,6 +86,7 @@ final class WatchCall implements WatchStream {
         var headers = new Metadata();
         headers.put(REQUIRE_LEADER, "true");
         openTimeout = deadline;
+        this.startRevision = startRevision;
         call.start(new Listener(), headers);
         lock.lock();
         try {
@@ -81,7 +103,7 @@ final class WatchCall implements WatchStream {
                                         .setRangeEnd(everything)
                                         .setStartRevision(startRevision)
                                         .setProgressNotify(true)
-                                        .setFragment(true))
+                                        .setFragment(fragmented))
                         .build());
         var created = take(deadline);
         if (created.isEmpty()) {
@@ -106,7 +128,26 @@ final class WatchCall implements WatchStream {
 
     @Override
     public Optional<Message> next(Duration wait) throws EtcdException, InterruptedException {
-        return take(wait).map(WatchResponseDecoder::message);
+        if (fragmented && passedOversized) {
+            fragmentsNeeded.set(false);
+            return Optional.of(new Message.Reopen());
+        }
+        var message = take(wait).map(WatchResponseDecoder::message);
+        if (message.isPresent() && message.get() instanceof Message.Changed changed) {
+            trackFragments(changed);
+        }
+        return message;
+    }
+
+    /// The first revision may be the one before the oversized response, which the reader only
+    /// compares.
+    private void trackFragments(Message.Changed changed) {
+        if (!inFragments
+                && !changed.fragment()
+                && changed.changes().getLast().revision() > startRevision) {
+            passedOversized = true;
+        }
+        inFragments = changed.fragment();
     }
 
     private Optional<WatchResponseDecoder> take(Duration wait)
@@ -123,8 +164,16 @@ final class WatchCall implements WatchStream {
             var response = queue.poll();
             if (response != null) {
                 queuedBytes -= response.bytes();
+                if (response.remainder().isPresent()) {
+                    queue.addFirst(decodeNext(response.remainder().get()));
+                }
                 requestMore();
                 return Optional.of(response);
+            }
+            if (ended != null && ended.getCode() == Status.Code.RESOURCE_EXHAUSTED && !fragmented) {
+                fragmentsNeeded.set(true);
+                return Optional.of(
+                        new WatchResponseDecoder(false, new Message.Reopen(), 0, Optional.empty()));
             }
             if (ended != null) {
                 throw failed(ended);
@@ -132,6 +181,16 @@ final class WatchCall implements WatchStream {
             return Optional.empty();
         } finally {
             lock.unlock();
+        }
+    }
+
+    private WatchResponseDecoder decodeNext(WatchResponseDecoder.Remainder remainder)
+            throws EtcdException {
+        try {
+            return remainder.decodeNext();
+        } catch (IOException invalid) {
+            throw failed(
+                    Status.INTERNAL.withDescription("invalid watch response").withCause(invalid));
         }
     }
 
@@ -170,7 +229,7 @@ final class WatchCall implements WatchStream {
                 requested = false;
                 var first = queue.isEmpty();
                 queue.add(response);
-                queuedBytes += response.bytes();
+                queuedBytes += response.responseBytes();
                 requestMore();
                 if (first || queuedBytes >= QUEUED_BYTES_MAX) {
                     changed.signal();

@@ -24,13 +24,28 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /// A watch response, decoded by hand so that each `KeyValue` stays in etcd's encoding. Parsing and
 /// re-encoding it would be most of the cost of an event.
 ///
 /// @param created whether the response confirms the watch
-/// @param bytes the size on the wire
-record WatchResponseDecoder(boolean created, Message message, int bytes) {
+/// @param bytes the size on the wire, which counts for the last part of a response
+/// @param remainder the events that are not decoded yet
+record WatchResponseDecoder(
+        boolean created, Message message, int bytes, Optional<Remainder> remainder) {
+    /// Decoded deletions take several times their size on the wire, so a response is decoded in
+    /// parts.
+    private static final int PART_BYTES = 2 << 20;
+
+    /// @param fragment whether etcd has marked the response as a fragment
+    @SuppressWarnings("ArrayRecordComponent")
+    record Remainder(byte[] response, int offset, boolean fragment) {
+        WatchResponseDecoder decodeNext() throws IOException {
+            return decode(response, offset, fragment);
+        }
+    }
+
     /// The Watch method, using this decoder.
     static final MethodDescriptor<WatchRequest, WatchResponseDecoder> METHOD =
             WatchGrpc.getWatchMethod().toBuilder(
@@ -52,16 +67,27 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
     private static final int MOD_REVISION = tag(KeyValue.MOD_REVISION_FIELD_NUMBER, VARINT);
     private static final int LEASE = tag(KeyValue.LEASE_FIELD_NUMBER, VARINT);
 
+    /// Returns the size on the wire of the whole response.
+    int responseBytes() {
+        return remainder.map(rest -> rest.response().length).orElse(bytes);
+    }
+
     private static int tag(int field, int wireType) {
         return field << 3 | wireType;
     }
 
     /// @throws InvalidProtocolBufferException if the bytes are not a `WatchResponse`
     static WatchResponseDecoder decode(byte[] bytes) throws IOException {
+        return decode(bytes, 0, false);
+    }
+
+    private static WatchResponseDecoder decode(byte[] bytes, int offset, boolean inFragment)
+            throws IOException {
         var in = CodedInputStream.newInstance(bytes);
+        in.skipRawBytes(offset);
         boolean created = false;
         boolean canceled = false;
-        boolean fragment = false;
+        boolean fragment = inFragment;
         long compactRevision = 0;
         long revision = 0;
         var reason = "";
@@ -72,6 +98,14 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
                     changes = new ArrayList<>();
                 }
                 changes.add(change(in, bytes));
+                int read = in.getTotalBytesRead();
+                if (read - offset >= PART_BYTES && read < bytes.length && bytes[read] == EVENTS) {
+                    return new WatchResponseDecoder(
+                            created,
+                            new Message.Changed(changes, true),
+                            0,
+                            Optional.of(new Remainder(bytes, read, fragment)));
+                }
             } else if (tag == HEADER) {
                 revision = ResponseHeader.parseFrom(in.readByteArray()).getRevision();
             } else if (tag == CREATED) {
@@ -95,7 +129,8 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
                         : changes.isEmpty()
                                 ? new Message.Progress(revision)
                                 : new Message.Changed(changes, fragment),
-                bytes.length);
+                bytes.length,
+                Optional.empty());
     }
 
     private static Change change(CodedInputStream in, byte[] bytes) throws IOException {

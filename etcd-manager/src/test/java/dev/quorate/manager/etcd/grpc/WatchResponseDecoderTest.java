@@ -18,7 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 
 /// Compares the decoder with the generated protobuf parser.
@@ -41,6 +43,7 @@ final class WatchResponseDecoderTest {
                     assertThat(compactRevision).isEqualTo(sent.getCompactRevision());
                     assertThat(reason).isEqualTo(sent.getCancelReason());
                 }
+                case Message.Reopen _ -> throw new AssertionError("etcd never sends this");
                 case Message.Progress(var revision) -> {
                     assertThat(sent.getCanceled()).isFalse();
                     assertThat(sent.getEventsCount()).isZero();
@@ -53,6 +56,34 @@ final class WatchResponseDecoderTest {
                 }
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void decodesALargeResponseInParts(boolean fragment) throws IOException {
+        var sent = WatchResponse.newBuilder().setFragment(fragment);
+        for (int i = 0; i < 5; i++) {
+            sent.addEventsBuilder()
+                    .getKvBuilder()
+                    .setModRevision(i)
+                    .setValue(ByteString.copyFrom(new byte[1 << 20]));
+        }
+
+        var parts =
+                new ArrayList<>(List.of(WatchResponseDecoder.decode(sent.build().toByteArray())));
+        while (parts.getLast().remainder().isPresent()) {
+            parts.add(parts.getLast().remainder().get().decodeNext());
+        }
+
+        var messages = parts.stream().map(part -> (Message.Changed) part.message()).toList();
+        assertThat(messages)
+                .extracting(Message.Changed::fragment)
+                .containsExactly(true, true, fragment);
+        expectSame(
+                new Message.Changed(
+                        messages.stream().flatMap(part -> part.changes().stream()).toList(),
+                        fragment),
+                sent.build());
     }
 
     private static void expectSame(Message.Changed changed, WatchResponse sent) {

@@ -1,0 +1,224 @@
+package dev.quorate.backup.archiver;
+
+import dev.quorate.Deadline;
+import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.DigestKey;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.RecordedState;
+import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.manager.etcd.EtcdException;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Compares a running chain with new snapshots and with the objects of other writers, and ends the
+/// chain if they differ. It needs neither an identity nor a download, and runs beside the watch.
+final class ChainAudit {
+    /// A fork takes up to two intervals to reach both daemons.
+    static final Duration STORE_INTERVAL = Duration.ofSeconds(40);
+
+    private final ArchiverSetup setup;
+    private final ArchiverProgress progress;
+    private final ChainDigests digests;
+    private final LineageId lineage;
+    private final DigestKey key;
+    private final Set<RecordedState> reported;
+    private final Set<RecordedState> comparedSnapshots = new HashSet<>();
+
+    /// The stored states that the chain has not reached yet.
+    private final List<RecordedState> ahead = new ArrayList<>();
+
+    private OptionalLong lastListing = OptionalLong.empty();
+    private Optional<LineageId> lastOwnLineage = Optional.empty();
+    private Optional<BackupId> announced = Optional.empty();
+    private Deadline storeDue = Deadline.EXPIRED;
+    private boolean followsMinority;
+    private long lastMatch;
+    private volatile Optional<WatchOutcome> outcome = Optional.empty();
+
+    /// @param reported the states that have ended an earlier chain, and must not end every later
+    ///   one
+    ChainAudit(
+            ArchiverSetup setup,
+            ArchiverProgress progress,
+            ChainDigests digests,
+            LineageId lineage,
+            Set<RecordedState> reported) {
+        this.setup = setup;
+        this.progress = progress;
+        this.digests = digests;
+        this.lineage = lineage;
+        this.reported = reported;
+        this.key = new DigestKey(setup.key());
+    }
+
+    /// Returns why the chain must end, if it must.
+    Optional<WatchOutcome> outcome() {
+        return outcome;
+    }
+
+    /// Does what is due. Call it about once a second while the watch is open.
+    void poll() throws EtcdException, IOException, InterruptedException {
+        compareOwnSnapshots();
+        var ownLineage = setup.own().lastLineage();
+        if (!ownLineage.equals(lastOwnLineage)) {
+            lastOwnLineage = ownLineage;
+            lastListing = OptionalLong.empty();
+            storeDue = Deadline.EXPIRED;
+        }
+        if (storeDue.expired()) {
+            storeDue = Deadline.after(STORE_INTERVAL);
+            readStore();
+        }
+        compareOtherWriters();
+    }
+
+    /// Records which of this manager's snapshots match the changes that were received so far.
+    void compareOwnSnapshots() throws IOException, InterruptedException {
+        var snapshots = setup.own().snapshots(lineage);
+        for (var match : newMatches(snapshots)) {
+            setup.gate().pass();
+            setup.log()
+                    .record(
+                            new ArchiveMatch(
+                                    lineage, match.revision(), setup.writer().id(), match.digest()),
+                            setup.key());
+            recorded(match);
+        }
+        if (!snapshots.isEmpty()) {
+            announce(snapshots.getLast());
+        }
+    }
+
+    /// Tells a waiting `backup now` that no mismatch will follow.
+    private synchronized void announce(RecordedState newest) throws IOException {
+        long loaded = digests.loadedRevision();
+        boolean done =
+                loaded == 0 || newest.revision() <= loaded || comparedSnapshots.contains(newest);
+        if (done && !announced.equals(newest.backup())) {
+            setup.own().markCompared(newest.backup().orElseThrow());
+            announced = newest.backup();
+        }
+    }
+
+    private synchronized List<RecordedState> newMatches(List<RecordedState> snapshots) {
+        var matches = new ArrayList<RecordedState>();
+        long loaded = digests.loadedRevision();
+        comparedSnapshots.retainAll(snapshots);
+        for (var snapshot : snapshots) {
+            if (loaded == 0
+                    || snapshot.revision() <= loaded
+                    || comparedSnapshots.contains(snapshot)
+                    || outcome.isPresent()) {
+                continue;
+            }
+            switch (digests.compare(snapshot, key)) {
+                case SAME -> {
+                    matches.add(snapshot);
+                    lastMatch = snapshot.revision();
+                }
+                case DIFFERENT ->
+                        end(new WatchOutcome.Mismatched(snapshot.revision(), lastMatch, loaded));
+                case UNKNOWN -> {}
+            }
+        }
+        return matches;
+    }
+
+    private synchronized void recorded(RecordedState match) {
+        comparedSnapshots.add(match);
+    }
+
+    /// Reads the catalogs if the store has anything new, apart from this archiver's segments.
+    void readStore() throws EtcdException, IOException, InterruptedException {
+        var member = progress.endpoint().orElseThrow();
+        if (followsMinority && !setup.sources().inOrder().contains(member)) {
+            end(new WatchOutcome.Contested("the other members are serving again", List.of()));
+        }
+        var listing = OptionalLong.of(listingChecksum());
+        if (listing.equals(lastListing)) {
+            return;
+        }
+        var listedAt = setup.clock().instant();
+        var stored =
+                StoredHistory.read(setup.repository(), setup.log(), setup.key().verifyingKey());
+        HistoryFindings.update(setup.own(), stored, listedAt, setup.clock());
+        followsMinority = stored.lineages().minority(lineage);
+        var states = new ArrayList<>(stored.states(lineage));
+        states.removeAll(setup.own().snapshots(lineage));
+        states.removeAll(reported);
+
+        // Any writer of this cluster has received its revisions before this read.
+        long received = progress.receivedRevision();
+        long current = setup.watchClient().revision(member, setup.settings().timeout()).revision();
+        if (current < received) {
+            return;
+        }
+        lastListing = listing;
+        if (!setup.own()
+                .lineage(stored.lineages(), setup.lineage(), setup.incarnation())
+                .equals(lineage)) {
+            end(new WatchOutcome.Superseded());
+        } else if (stored.lineages().closed(lineage)) {
+            end(new WatchOutcome.Contested("another manager has recorded a rollback", List.of()));
+        }
+        contest(
+                states.stream()
+                        .filter(state -> state.revision() > current || differs(state))
+                        .toList());
+        ahead.clear();
+        states.stream().filter(state -> state.revision() > received).forEach(ahead::add);
+    }
+
+    private long listingChecksum() throws IOException {
+        var unlisted = new HashSet<>(progress.uploadedSegments());
+        var sum = new AtomicLong();
+        setup.repository()
+                .forEachKey(
+                        lineage,
+                        object -> {
+                            var name = object.text().substring(object.text().lastIndexOf('/') + 1);
+                            if (!unlisted.remove(name)) {
+                                sum.addAndGet(object.text().hashCode());
+                            }
+                        });
+        progress.forgetSegments(unlisted);
+        return sum.get();
+    }
+
+    private void compareOtherWriters() {
+        long received = progress.receivedRevision();
+        contest(ahead.stream().filter(this::differs).toList());
+        ahead.removeIf(state -> state.revision() <= received);
+    }
+
+    private boolean differs(RecordedState state) {
+        return digests.loadedRevision() > 0 && digests.compare(state, key) == Agreement.DIFFERENT;
+    }
+
+    private void contest(List<RecordedState> differing) {
+        if (!differing.isEmpty()) {
+            end(
+                    new WatchOutcome.Contested(
+                            "the backup store has other data for revision "
+                                    + differing.getFirst().revision(),
+                            differing));
+        }
+    }
+
+    private synchronized void end(WatchOutcome reason) {
+        if (outcome.isEmpty()) {
+            outcome = Optional.of(reason);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package dev.quorate.backup.history;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.format.LineageId;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+
+/// Selects the history that a restore or a query reads. It takes the first of these that applies:
+///
+/// 1. The branch that the operator names.
+/// 2. The only branch that has the lineage of the target.
+/// 3. The history without abandoned branches and minorities, unless a fork is undecided.
+/// 4. The lineage that has replaced all undecided branches, after a restore.
+/// 5. The branch that the running cluster continues.
+///
+/// @param ownLineage the lineage that this manager wrote to last
+public record BranchSelector(
+        StoredHistory stored,
+        UnrecordedForks search,
+        LiveContent live,
+        Optional<LineageId> ownLineage) {
+    /// @param explanation says why this history was selected, if there are others
+    public record Selection(StoredHistory history, Optional<String> explanation) {}
+
+    /// @param named the argument of `--branch`
+    /// @param target the lineage that the target names
+    /// @throws OperatorException [ErrorCode#HISTORY_FORKED] if no rule applies
+    public Selection select(Optional<String> named, Optional<LineageId> target)
+            throws IOException, InterruptedException {
+        var branches = Branches.of(stored, wronglyClosed()).withUnrecorded(search);
+        if (named.isPresent()) {
+            return using(branches, branches.named(named.get()), "as requested");
+        }
+        if (branches.all().isEmpty()) {
+            return new Selection(stored, Optional.empty());
+        }
+        if (target.isPresent()) {
+            var having =
+                    branches.all().stream()
+                            .filter(branch ->
+                                    stored.lineages()
+                                            .ancestry(branch.lineage())
+                                            .contains(target.get()))
+                            .toList();
+            if (having.isEmpty()) {
+                return new Selection(branches.main(), Optional.empty());
+            }
+            if (having.size() == 1) {
+                return using(branches, having.getFirst(), "which has the requested lineage");
+            }
+        }
+        if (branches.undecided().isEmpty()) {
+            return new Selection(branches.main(), unusedBranch(branches));
+        }
+        var undecided =
+                branches.undecided().stream()
+                        .filter(branch -> branches.replacementOf(branch).isEmpty())
+                        .toList();
+        if (undecided.isEmpty()) {
+            if (target.isPresent()) {
+                throw forked(branches.undecided());
+            }
+            var replacement = branches.replacementOf(branches.undecided().getFirst()).orElseThrow();
+            return new Selection(
+                    branches.historyOf(replacement),
+                    Optional.of(
+                            "The backups before lineage %s have forked, and are read only with --branch."
+                                    .formatted(replacement.lineage())));
+        }
+        // An idle clone is a state that the cluster has passed through too, so the newest state
+        // decides.
+        var agreements = live.compareAll(undecided.stream().map(Branch::end).toList());
+        var confirmed =
+                undecided.stream()
+                        .filter(branch -> agreements.get(branch.end()) == Agreement.SAME)
+                        .max(Comparator.comparing(Branch::end, RecordedState.BY_REVISION))
+                        .orElseThrow(() -> forked(undecided));
+        return using(branches, confirmed, "which matches the running cluster");
+    }
+
+    /// Returns this manager's lineage if another has recorded a rollback that the cluster never
+    /// had.
+    private Set<LineageId> wronglyClosed() throws InterruptedException {
+        var end =
+                ownLineage
+                        .filter(stored.lineages()::closed)
+                        .flatMap(own -> stored.states(own).stream().max(RecordedState.BY_REVISION));
+        if (end.isPresent() && live.compare(end.get()) == Agreement.SAME) {
+            return Set.of(end.get().lineage());
+        }
+        return Set.of();
+    }
+
+    private static Selection using(Branches branches, Branch branch, String reason) {
+        return new Selection(
+                branches.historyOf(branch),
+                Optional.of("Using branch %s of the backups, %s.".formatted(branch.id(), reason)));
+    }
+
+    /// Names a branch that the operator may have expected: this manager's, or a minority with the
+    /// newest backups.
+    private Optional<String> unusedBranch(Branches branches) {
+        var newest = branches.all().stream().max(Comparator.comparing(Branch::until)).orElseThrow();
+        for (var branch : branches.all()) {
+            boolean own = ownLineage.equals(Optional.of(branch.lineage()));
+            boolean newerMinority =
+                    branch.equals(newest) && branch.standing() == Branch.Standing.MINORITY;
+            if (branch.standing() != Branch.Standing.ELIGIBLE && (own || newerMinority)) {
+                return Optional.of(
+                        "The %s branch is not used. It ends with %s. To restore it, add --branch %s."
+                                .formatted(
+                                        branch.standing().text(),
+                                        branch.description(),
+                                        branch.id()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private OperatorException forked(List<Branch> undecided) {
+        var remedy = new StringJoiner("\n");
+        for (var branch : undecided) {
+            var owner =
+                    branch.recorded() && ownLineage.equals(Optional.of(branch.lineage()))
+                            ? "this manager's; "
+                            : "";
+            remedy.add(
+                    "run the same command with --branch %s  # %s%s"
+                            .formatted(branch.id(), owner, branch.description()));
+        }
+        return ErrorCode.HISTORY_FORKED.error(
+                "the backups of cluster %s have %d branches with different data, and no running cluster confirms one"
+                        .formatted(stored.backups().cluster(), undecided.size()),
+                "Nothing was restored or changed.",
+                remedy.toString());
+    }
+}

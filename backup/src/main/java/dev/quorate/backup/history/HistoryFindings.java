@@ -1,0 +1,112 @@
+package dev.quorate.backup.history;
+
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+
+/// The forks and mismatches in the configured store, cached in the state for status and alerts.
+///
+/// @param at when the listing of the store began
+/// @param branches the branches that need an operator: those of an undecided fork, or this
+///   manager's and its rivals if restores do not use this manager's
+/// @param mismatches those that retention has not passed yet
+public record HistoryFindings(
+        int format, Instant at, List<BranchSummary> branches, List<Mismatch> mismatches) {
+    private static final int FORMAT = 1;
+
+    /// @param own whether this manager writes to the branch
+    public record BranchSummary(
+            String id, Branch.Standing standing, boolean own, String description) {}
+
+    /// Archived revisions that a snapshot has contradicted.
+    public record Mismatch(String lineage, long first, long last, String reason, Instant at) {
+        public static Mismatch of(Gap gap) {
+            return new Mismatch(
+                    gap.lineage().text(), gap.first(), gap.last(), gap.reason(), gap.recordedAt());
+        }
+
+        public String text() {
+            return "%s, so archived revisions %d to %d may be wrong".formatted(reason, first, last);
+        }
+    }
+
+    record Accepted(int format, List<Mismatch> mismatches) {}
+
+    /// Replaces the findings, unless those in the state come from a later listing.
+    public static void update(
+            OwnHistory own, StoredHistory stored, Instant listedAt, InstantSource clock)
+            throws IOException {
+        var earlier = read(own.state());
+        if (earlier.isPresent()
+                && earlier.get().at.isAfter(listedAt)
+                && !earlier.get().at.isAfter(clock.instant())) {
+            return;
+        }
+        var branches = Branches.of(stored);
+        var ownLineage = own.lastLineage();
+        var reported = new LinkedHashSet<>(branches.undecided());
+        for (var branch : branches.all()) {
+            if (ownLineage.equals(Optional.of(branch.lineage()))
+                    && branch.standing() != Branch.Standing.ELIGIBLE) {
+                reported.add(branch);
+                branches.rivalsOf(branch).stream()
+                        .filter(rival -> rival.standing() == Branch.Standing.ELIGIBLE)
+                        .forEach(reported::add);
+            }
+        }
+        var summaries =
+                reported.stream()
+                        .map(branch ->
+                                new BranchSummary(
+                                        branch.id(),
+                                        branch.standing(),
+                                        ownLineage.equals(Optional.of(branch.lineage())),
+                                        branch.description()))
+                        .toList();
+        var mismatches =
+                stored.log().unintendedGaps().stream()
+                        .filter(Gap::mismatch)
+                        .map(Mismatch::of)
+                        .toList();
+        file(own.state())
+                .write(
+                        new HistoryFindings(FORMAT, listedAt, summaries, mismatches),
+                        StateStore.Durability.DEFERRED);
+    }
+
+    /// Returns empty if the store was never listed, or the record is corrupt.
+    public static Optional<HistoryFindings> read(StoredClusterState state) throws IOException {
+        return file(state).readIfValid();
+    }
+
+    /// Returns the mismatches that no operator has accepted.
+    public List<Mismatch> openMismatches(StoredClusterState state) throws IOException {
+        var accepted = accepted(state);
+        return mismatches.stream().filter(mismatch -> !accepted.contains(mismatch)).toList();
+    }
+
+    public static List<Mismatch> accepted(StoredClusterState state) throws IOException {
+        return acceptedFile(state).readIfValid().map(Accepted::mismatches).orElse(List.of());
+    }
+
+    /// Stops reporting the mismatches. Restores still refuse their revisions.
+    public void acceptMismatches(StoredClusterState state) throws IOException {
+        acceptedFile(state).write(new Accepted(FORMAT, mismatches));
+    }
+
+    private static StateRecord<HistoryFindings> file(StoredClusterState state) {
+        return state.record("history-findings.json", HistoryFindings.class);
+    }
+
+    private static StateRecord<Accepted> acceptedFile(StoredClusterState state) {
+        return state.record("accepted-mismatches.json", Accepted.class);
+    }
+}

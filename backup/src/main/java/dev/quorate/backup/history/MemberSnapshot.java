@@ -1,0 +1,67 @@
+package dev.quorate.backup.history;
+
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.EtcdException;
+
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/// A temporary snapshot of one member, for comparing its content with the backups.
+///
+/// A snapshot costs the member less than range reads: for each page, etcd counts all remaining keys
+/// while it holds the index lock (`server/storage/mvcc/index.go`, Revisions, 3.6).
+public final class MemberSnapshot implements Closeable {
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
+    private static final int BUFFER_BYTES = 256 << 10;
+
+    private final Path path;
+    private final SnapshotFile file;
+
+    private MemberSnapshot(Path path) throws IOException {
+        this.path = path;
+        this.file = SnapshotFile.open(path);
+    }
+
+    /// Downloads a snapshot that has every write that was acknowledged before this call.
+    ///
+    /// @throws EtcdException if the member does not respond or has no quorum
+    /// @throws dev.quorate.OperatorException if the scratch directory has too little space
+    public static MemberSnapshot take(Etcd etcd, Endpoint member, ScratchDirectory scratch)
+            throws EtcdException, IOException, InterruptedException {
+        var probe = etcd.probe(member, CALL_TIMEOUT);
+        if (!probe.linearizable()) {
+            throw new EtcdException(EtcdException.Kind.OTHER, probe.problem());
+        }
+        // This is what a backup needs, so failing backups report a lack of space.
+        scratch.requireSpace(probe.status().orElseThrow().dbSize() * 6 / 5);
+        var path = Files.createFile(scratch.newFile(), DurableFiles.OWNER_FILE);
+        try {
+            try (var out = new BufferedOutputStream(Files.newOutputStream(path), BUFFER_BYTES)) {
+                etcd.snapshot(member, out, IDLE_TIMEOUT);
+            }
+            return new MemberSnapshot(path);
+        } catch (Throwable failed) {
+            Files.deleteIfExists(path);
+            throw failed;
+        }
+    }
+
+    public SnapshotFile file() {
+        return file;
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+        Files.deleteIfExists(path);
+    }
+}

@@ -1,0 +1,96 @@
+package dev.quorate.backup.history;
+
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ArchiveEvidence;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.certs.VerifyingKey;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The snapshots, segments and lineages of one cluster: all of them, or those of one [Branch].
+public record StoredHistory(
+        Catalog backups, LogCatalog log, Lineages lineages, VerifyingKey trusted) {
+    /// Lists a repository. The result may hold several branches; see [Branches].
+    public static StoredHistory read(
+            BackupRepository repository, ChangeLog log, VerifyingKey trusted) throws IOException {
+        // A lineage is recorded before its objects, so it is listed after them.
+        return new StoredHistory(
+                repository.catalog(), log.catalog(), repository.lineages(trusted), trusted);
+    }
+
+    public ArchiveEvidence evidence() {
+        return ArchiveEvidence.of(backups, log, trusted);
+    }
+
+    public RecoveryWindow window() {
+        return RecoveryWindow.of(backups, log, trusted);
+    }
+
+    /// Returns the snapshots of a lineage that count as evidence.
+    List<Manifest> snapshots(LineageId lineage) {
+        return evidence().snapshots().stream()
+                .filter(snapshot -> snapshot.lineage().equals(lineage))
+                .toList();
+    }
+
+    /// Returns the states that a lineage's objects record, except those that are known to be wrong.
+    public List<RecordedState> states(LineageId lineage) {
+        var archived = log.segments(lineage).stream().map(Entry::segment).map(RecordedState::of);
+        return Stream.concat(snapshots(lineage).stream().map(RecordedState::of), archived)
+                .filter(state -> !refuted(state))
+                .toList();
+    }
+
+    /// Returns the lineage in which one branch continues an earlier lineage.
+    public LineageId lastDescendant(LineageId first) {
+        var newest =
+                evidence().snapshots().stream()
+                        .map(Manifest::lineage)
+                        .distinct()
+                        .map(lineages::ancestry)
+                        .filter(ancestry -> ancestry.contains(first))
+                        .max(Comparator.comparingInt(List::size));
+        return newest.map(List::getFirst).orElse(first);
+    }
+
+    /// Returns whether a state comes from archived changes with a recorded mismatch.
+    boolean refuted(RecordedState state) {
+        return state.backup().isEmpty()
+                && log.mismatch(state.lineage(), state.revision(), state.revision()).isPresent();
+    }
+
+    public StoredHistory withMismatchAllowed(boolean allowed) {
+        return new StoredHistory(backups, log.withMismatchAllowed(allowed), lineages, trusted);
+    }
+
+    /// Returns a copy in which a lineage has only some of its objects.
+    StoredHistory keeping(LineageId lineage, LineagePart part) {
+        var keptBackups =
+                backups.backups().stream()
+                        .filter(backup ->
+                                !backup.lineage().equals(lineage)
+                                        || part.snapshots().contains(backup.manifest()))
+                        .toList();
+        var keptSegments =
+                log.segments().stream()
+                        .filter(entry ->
+                                !entry.lineage().equals(lineage) || part.segments().contains(entry))
+                        .toList();
+        return new StoredHistory(
+                new Catalog(
+                        backups.cluster(), keptBackups, backups.orphans(), backups.unreadable()),
+                log.withSegments(keptSegments),
+                lineages,
+                trusted);
+    }
+}

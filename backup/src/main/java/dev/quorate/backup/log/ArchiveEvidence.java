@@ -1,0 +1,173 @@
+package dev.quorate.backup.log;
+
+import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.certs.VerifyingKey;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/// Tells from the catalogs alone how far snapshots confirm the archive. It needs no identity.
+///
+/// The archive's keyspace digest is known here at both ends of each segment, and wherever an
+/// archiver has recorded an [ArchiveMatch].
+///
+/// @param snapshots the snapshots that count as evidence
+public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
+    public static ArchiveEvidence of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
+        return new ArchiveEvidence(
+                backups.backups().stream()
+                        .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                        .filter(backup -> backup.hashMismatch().isEmpty())
+                        .map(Backup::manifest)
+                        .filter(manifest ->
+                                !manifest.keyspace().disputed() && !manifest.lineage().imported())
+                        .toList(),
+                log);
+    }
+
+    /// Compares a snapshot with the segments of one chain.
+    public Agreement compare(Manifest snapshot, List<Entry> chain) {
+        return chain.stream()
+                .filter(entry -> spans(entry, snapshot.lineage(), snapshot.revision()))
+                .flatMap(entry -> digests(entry, snapshot.revision()).stream())
+                .map(snapshot.keyspace().digest()::compare)
+                .filter(agreement -> agreement != Agreement.UNKNOWN)
+                .findFirst()
+                .orElse(Agreement.UNKNOWN);
+    }
+
+    private List<PublishedDigest> digests(Entry entry, long revision) {
+        var digests = new ArrayList<PublishedDigest>();
+        if (revision == entry.first() - 1) {
+            digests.add(entry.segment().keyspace().before());
+        }
+        if (revision == entry.last()) {
+            digests.add(entry.segment().keyspace().after());
+        }
+        for (var match : log.matches()) {
+            if (match.revision() == revision && concerns(match, entry)) {
+                digests.add(match.digest());
+            }
+        }
+        return digests;
+    }
+
+    private static boolean spans(Entry entry, LineageId lineage, long revision) {
+        return entry.first() - 1 <= revision
+                && revision <= entry.last()
+                && entry.lineage().equals(lineage);
+    }
+
+    private static boolean concerns(ArchiveMatch match, Entry entry) {
+        return spans(entry, match.lineage(), match.revision())
+                && match.writer().equals(entry.segment().keyspace().writer().id());
+    }
+
+    /// Returns the last revision up to which a later snapshot confirms the replay of a run onto a
+    /// base snapshot. That is the base's own revision if no snapshot does.
+    public long confirmedRevision(Manifest base, Run run) {
+        long confirmed = base.revision();
+        if (!run.lineage().equals(base.lineage()) || !run.continues(confirmed)) {
+            return confirmed;
+        }
+        var chain = withUnbrokenDigests(run, base.revision());
+        long limit =
+                log.mismatch(base.lineage(), base.revision() + 1, run.last())
+                        .map(Gap::first)
+                        .orElse(Long.MAX_VALUE);
+        for (var comparison :
+                comparisons(chain)
+                        .subMap(base.revision(), Math.max(base.revision(), limit))
+                        .entrySet()) {
+            if (comparison.getValue() == Agreement.DIFFERENT) {
+                break;
+            }
+            confirmed = comparison.getKey();
+        }
+        return confirmed;
+    }
+
+    /// Returns the revision up to which each revision of a range is in a snapshot or in confirmed
+    /// changes.
+    public long confirmedRevision(RecoveryWindow.Range range) {
+        var runs = log.runs();
+        long confirmed = range.first() - 1;
+        var bases =
+                snapshots.stream()
+                        .filter(snapshot ->
+                                snapshot.lineage().equals(range.lineage())
+                                        && range.bases().contains(snapshot.revision()))
+                        .sorted(Comparator.comparingLong(Manifest::revision))
+                        .toList();
+        for (var base : bases) {
+            if (base.revision() >= confirmed && base.compactRevision() <= confirmed + 1) {
+                confirmed = base.revision();
+                for (var run : runs) {
+                    confirmed = Math.max(confirmed, confirmedRevision(base, run));
+                }
+            }
+        }
+        return Math.min(confirmed, range.last());
+    }
+
+    /// Returns the segments after a revision while each digest derives from the one before. A
+    /// digest that the archiver has taken from a member says nothing about the earlier changes.
+    private static List<Entry> withUnbrokenDigests(Run run, long after) {
+        var chain = new ArrayList<Entry>();
+        for (var entry : run.segments()) {
+            if (entry.last() <= after) {
+                continue;
+            }
+            var start = entry.segment().keyspace().before();
+            var previous = chain.isEmpty() ? start : chain.getLast().segment().keyspace().after();
+            if (start.compare(previous) != Agreement.SAME) {
+                break;
+            }
+            chain.add(entry);
+        }
+        return chain;
+    }
+
+    /// Returns the known results by revision. A difference outweighs a match.
+    private NavigableMap<Long, Agreement> comparisons(List<Entry> chain) {
+        var results = new TreeMap<Long, Agreement>();
+        for (var match : log.matches()) {
+            if (chain.stream().anyMatch(entry -> concerns(match, entry))) {
+                results.put(match.revision(), Agreement.SAME);
+            }
+        }
+        for (var snapshot : snapshots) {
+            switch (compare(snapshot, chain)) {
+                case SAME -> results.putIfAbsent(snapshot.revision(), Agreement.SAME);
+                case DIFFERENT -> results.put(snapshot.revision(), Agreement.DIFFERENT);
+                case UNKNOWN -> {}
+            }
+        }
+        return results;
+    }
+
+    /// Returns the last revision before another at which a snapshot matched a chain, or else the
+    /// revision from which the chain starts.
+    ///
+    /// @param chain at least one segment, sorted by revision
+    public long lastMatchBefore(long revision, List<Entry> chain) {
+        for (var comparison : comparisons(chain).headMap(revision, false).reversed().entrySet()) {
+            if (comparison.getValue() == Agreement.SAME) {
+                return comparison.getKey();
+            }
+        }
+        return chain.getFirst().first() - 1;
+    }
+}
