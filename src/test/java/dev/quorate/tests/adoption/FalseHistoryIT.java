@@ -192,7 +192,7 @@ class FalseHistoryIT {
     }
 
     @ParameterizedTest
-    @FieldSource("dev.quorate.tests.fixture.EtcdTestBinaries#VERSIONS")
+    @FieldSource("dev.quorate.tests.fixture.EtcdTestBinaries#SUPPORTED")
     void refusesAWrongValueFromTheWatch(String version) throws Exception {
         var identity = directory.resolve("identity");
         AgeKeys.generate(identity);

@@ -26,15 +26,10 @@ class MassDeleteIT {
             writes.create("/registry/events/", KEYS);
             var archiver = bench.archiver();
             archiver.awaitState(ArchiverStatus.State.STREAMING);
+            long deletion = bench.revision() + 1;
 
-            bench.cluster.etcdctlWithInput(
-                    bench.cluster.member(1),
-                    "",
-                    "del",
-                    "--prefix",
-                    "/registry/events/",
-                    "--command-timeout=2m");
-            archiver.awaitArchived(bench.revision());
+            deleteAll(bench);
+            archiver.awaitArchived(deletion);
 
             var segment = bench.catalog().segments().getLast().segment();
             assertThat(segment.events()).isEqualTo(KEYS);
@@ -43,6 +38,21 @@ class MassDeleteIT {
                     .isEqualTo(PublishedDigest.plain(0));
             assertThat(archiver.status().connections()).isOne();
             assertThat(bench.backups.catalog().backups()).hasSize(1);
+        }
+    }
+
+    private static void deleteAll(ArchiveFixture bench) throws Exception {
+        try {
+            bench.cluster.etcdctlWithInput(
+                    bench.cluster.member(1),
+                    "",
+                    "del",
+                    "--prefix",
+                    "/registry/events/",
+                    "--command-timeout=2m");
+        } catch (IllegalStateException unanswered) {
+            // etcd gives up on its answer after 7 seconds, but still applies the request.
+            assertThat(unanswered).hasMessageContaining("request timed out");
         }
     }
 }

@@ -14,15 +14,17 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /// Measures what the keyspace digest costs: `DigestBench KEYS [LAUNCHER]`. LAUNCHER is the
 /// `quorate` of another build, whose backups and restores of the same cluster are timed in turn.
 final class DigestBench {
-    private static final int RUNS = 3;
+    private static final int RUNS = Integer.getInteger("bench.runs", 3);
     private static final int DELETED_KEYS = 300_000;
     private static final int TRANSACTIONS = 4_000;
 
-    private final Quorate quorate = Quorate.forTheClass();
+    /// The fixture would otherwise run the daemon without the optimizing compiler.
+    private final Quorate quorate = Quorate.forTheClass(Map.of("QUORATE_JAVA_OPTS", ""));
 
     private DigestBench() {}
 
@@ -76,7 +78,7 @@ final class DigestBench {
         }
     }
 
-    /// Only the restore of an idle cluster also compares the data with the running member.
+    /// The writes make the next backup compare its history with this one.
     private void backUpAndRestore(String launcher, int build, PodWrites writes) throws Exception {
         var store =
                 "--store=file://"
@@ -86,14 +88,10 @@ final class DigestBench {
             "restore", "run", "-c", "bench", store, "--latest", "--to-file=" + file, "--yes"
         };
         var backup = time(launcher, "backup", "now", "-c", "bench", store);
-        var idle = time(launcher, restore);
+        var restored = time(launcher, restore);
         Files.delete(file);
         var _ = writes.transactions(1);
-        var busy = time(launcher, restore);
-        Files.delete(file);
-        System.out.printf(
-                "%s: backup %s, restore %s, restore beside an idle cluster %s%n",
-                launcher, backup, busy, idle);
+        System.out.printf("%s: backup %s, restore %s%n", launcher, backup, restored);
     }
 
     private String time(String launcher, String... arguments) throws Exception {

@@ -277,7 +277,7 @@ public final class Archiver {
         var encryption = setup.chains().of(lineage);
         try (var active = ActiveSegment.open(spool.activeFile(), start.position(), encryption);
                 var digests = new ChainDigests()) {
-            var check = new MemberCheck(setup, start, active, digests);
+            var check = new MemberCheck(setup, start, active, digests, encryption.enabled());
             var chainAudit = new ChainAudit(setup, progress, digests, lineage, contested);
             var consumer =
                     new WatchConsumer(
@@ -338,8 +338,7 @@ public final class Archiver {
     }
 
     /// Collects what the next snapshot needs to know, before the chain's digests are gone.
-    private ChainEnd finish(Chain chain, WatchOutcome ended)
-            throws IOException, InterruptedException {
+    private ChainEnd finish(Chain chain, WatchOutcome ended) throws InterruptedException {
         var position = chain.check().position();
         var followed = reconnecting ? Optional.of(position) : Optional.<RecordedState>empty();
         var findings = ArchiverFindings.NONE;

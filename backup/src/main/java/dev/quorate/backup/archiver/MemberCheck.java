@@ -40,17 +40,24 @@ final class MemberCheck {
     private final ChainStart start;
     private final ActiveSegment active;
     private final ChainDigests digests;
+    private final boolean encrypted;
     private Deadline nextAttempt = Deadline.EXPIRED;
     private int downloadFailures;
 
     /// A watch that keeps failing must not keep a member busy with snapshots.
     private final Map<Endpoint, Deadline> resting = new HashMap<>();
 
-    MemberCheck(ArchiverSetup setup, ChainStart start, ActiveSegment active, ChainDigests digests) {
+    MemberCheck(
+            ArchiverSetup setup,
+            ChainStart start,
+            ActiveSegment active,
+            ChainDigests digests,
+            boolean encrypted) {
         this.setup = setup;
         this.start = start;
         this.active = active;
         this.digests = digests;
+        this.encrypted = encrypted;
     }
 
     /// Returns whether the chain has no digests, and should try to get them now.
@@ -59,13 +66,12 @@ final class MemberCheck {
     }
 
     /// Returns the state at the end of the chain.
-    RecordedState position() throws IOException {
+    RecordedState position() {
         var lineage = start.position().lineage();
         long revision = active.revision();
         if (!digests.loaded() && revision == start.position().revision()) {
             return start.state();
         }
-        boolean encrypted = setup.chains().of(lineage).enabled();
         return RecordedState.ofArchive(
                 lineage,
                 revision,

@@ -39,6 +39,10 @@ import java.util.Optional;
 
 /// Restores a point in time into a new cluster or a snapshot file.
 public record RestoreService(AppContext app, BackupScope scope) {
+    /// Reading a larger snapshot from the running cluster would double the time of a restore beside
+    /// it.
+    private static final long COMPARED_BYTES_MAX = 100L << 20;
+
     /// A restore that has passed its checks and is ready to be applied.
     ///
     /// @param resumed whether an interrupted restore has already run steps with this spec
@@ -211,14 +215,15 @@ public record RestoreService(AppContext app, BackupScope scope) {
             Optional<RestoreContents> contents,
             Optional<InspectionSkipped> skipped)
             throws IOException, InterruptedException {
-        return describe(
-                request,
-                sources,
-                plan,
-                spec,
-                contents,
-                skipped,
-                sources.compareWithCluster(plan.point()));
+        boolean replacesNothing =
+                request.destination() instanceof ToFile
+                        || request.destination() instanceof NewCluster;
+        boolean large = plan.point().chain().base().manifest().raw().bytes() > COMPARED_BYTES_MAX;
+        var running =
+                replacesNothing && large && !sources.forked()
+                        ? Agreement.UNKNOWN
+                        : sources.compareWithCluster(plan.point());
+        return describe(request, sources, plan, spec, contents, skipped, running);
     }
 
     /// @param running whether the running cluster has the data of the restore point

@@ -142,10 +142,15 @@ public final class RestoreSources implements SnapshotHistorySearch {
         };
     }
 
+    /// Returns whether the history was selected from several branches.
+    boolean forked() {
+        return branch.explanation().isPresent();
+    }
+
     /// Compares the running cluster with a point that has no later revisions. Equal revisions do
     /// not mean equal data.
     Agreement compareWithCluster(RestorePoint point) throws IOException, InterruptedException {
-        if (point.lost().live() && branch.explanation().isPresent() && isOtherBranch()) {
+        if (point.lost().live() && forked() && isOtherBranch()) {
             return Agreement.DIFFERENT;
         }
         if (!point.lost().live() || point.lost().last() > point.revision()) {
