@@ -389,9 +389,7 @@ class AdoptionIT {
             prod.status().expect(0);
 
             assertThat(state(etcd)).isEqualTo(before);
-            assertThat(metric(etcd, calls("HashKV")))
-                    .as("one per snapshot, and one when the archiver starts")
-                    .isEqualTo(backups() + 1);
+            assertThat(metric(etcd, calls("HashKV"))).as("one per snapshot").isEqualTo(backups());
 
             etcd.etcdctl("del", "key");
             quorate.succeed(
@@ -446,9 +444,7 @@ class AdoptionIT {
                 }
                 running.get();
             }
-            assertThat(metric(etcd, calls("HashKV")))
-                    .as("one per snapshot, and one when the archiver starts")
-                    .isEqualTo(backups() + 1);
+            assertThat(metric(etcd, calls("HashKV"))).as("one per snapshot").isEqualTo(backups());
         }
     }
 
