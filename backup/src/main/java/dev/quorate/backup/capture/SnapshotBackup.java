@@ -190,7 +190,7 @@ public final class SnapshotBackup {
                             recipients,
                             signer,
                             lock,
-                            Optional.of(known.archived()).filter(_ -> streaming));
+                            streaming ? Optional.of(known.archived()) : Optional.empty());
             if (installed.isPresent() && known.earlier(lineage).isEmpty()) {
                 var version = candidates.getFirst().answered().orElseThrow().version();
                 return storeInstalled(version, context, store, begun, warnings);
@@ -318,7 +318,7 @@ public final class SnapshotBackup {
                 previous.isPresent()
                         ? describeBranching(previous.get(), manifest.lineage(), trusted)
                         : Optional.<String>empty();
-        var replaced = previous.filter(_ -> cluster.isExternal());
+        Optional<LineageId> replaced = cluster.isExternal() ? previous : Optional.empty();
         var end = Optional.<CurrentLineage.Point>empty();
         var restored = false;
         if (replaced.isPresent()) {

@@ -218,7 +218,8 @@ public record RestoreService(AppContext app, BackupScope scope) {
         boolean replacesNothing =
                 request.destination() instanceof ToFile
                         || request.destination() instanceof NewCluster;
-        boolean large = plan.point().chain().base().manifest().raw().bytes() > COMPARED_BYTES_MAX;
+        var snapshot = plan.point().chain().base().manifest();
+        boolean large = snapshot.raw().bytes() > COMPARED_BYTES_MAX;
         var running =
                 replacesNothing && large && !sources.forked()
                         ? Agreement.UNKNOWN
